@@ -21,7 +21,7 @@ internal sealed class DocumentRepository(SqliteConnection connection, SqliteTran
     /// <summary>
     /// Keys are forgotten after a while; who gave an order up should not be surprised by its invoice then.
     /// </summary>
-    public void MarkAbandoned(string orderId)
+    public void MarkOrderAbandoned(string orderId)
     {
         using var command = CreateCommand(
             "INSERT OR IGNORE INTO abandoned_orders VALUES ($order)",
@@ -30,7 +30,7 @@ internal sealed class DocumentRepository(SqliteConnection connection, SqliteTran
         command.ExecuteNonQuery();
     }
 
-    public bool IsAbandoned(string orderId)
+    public bool IsOrderAbandoned(string orderId)
     {
         using var command = CreateCommand(
             "SELECT EXISTS (SELECT 1 FROM abandoned_orders WHERE order_id = $order)",

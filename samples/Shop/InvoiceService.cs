@@ -32,7 +32,7 @@ internal sealed class InvoiceService(ShopDatabase database, IOrdoClient ordo, Ti
     public Task<Document?> PlaceOrderAsync(Order order, CancellationToken cancellationToken) =>
         RunInTransactionAsync(
             async documents =>
-                documents.IsAbandoned(order.Id)
+                documents.IsOrderAbandoned(order.Id)
                     ? null
                     : documents.Find(order.Id, isCreditNote: false)
                         ?? documents.Add(
@@ -68,7 +68,7 @@ internal sealed class InvoiceService(ShopDatabase database, IOrdoClient ordo, Ti
                 }
 
                 await VoidInvoiceNumberAsync(orderId, reason, cancellationToken);
-                documents.MarkAbandoned(orderId);
+                documents.MarkOrderAbandoned(orderId);
                 return null;
             },
             cancellationToken

@@ -17,7 +17,7 @@ internal sealed record Order(string Id, string Customer, long Cents)
         );
 
     /// <summary>What is wrong with a reason to give an order up; null when nothing is.</summary>
-    public static string? ValidateReason(string? reason) =>
+    public static string? ValidateCancellationReason(string? reason) =>
         reason is null or { Length: > 0 and <= 400 } && reason?.Any(char.IsControl) != true
             ? null
             : "reason must be 1 to 400 characters on one line.";

@@ -27,7 +27,7 @@ internal static class ShopEndpoints
         InvoiceService invoices,
         CancellationToken cancellationToken
     ) =>
-        (Order.ValidateId(id) ?? Order.ValidateReason(reason)) is { } error
+        (Order.ValidateId(id) ?? Order.ValidateCancellationReason(reason)) is { } error
             ? Task.FromResult(Results.Problem(error, statusCode: StatusCodes.Status400BadRequest))
             : HandleErrorsAsync(async () =>
                 await invoices.CancelOrderAsync(id, reason ?? "given up", cancellationToken) is { } creditNote

@@ -24,7 +24,7 @@ internal static class OrdoProgram
         ("up", UpCommand.Create),
         ("serve", ServeCommand.Create),
         ("next", NextCliCommand.Create),
-        ("client", ClientCommand.Create),
+        ("client", InteractiveClientCommand.Create),
         ("seq", SeqCommand.Create),
         ("topic", TopicCommand.Create),
         ("cluster", ClusterCommand.Create),
@@ -37,7 +37,7 @@ internal static class OrdoProgram
         ("demo", DemoCommand.Create),
         ("lab", LabCommand.Create),
         .. SystemCommands.All,
-        ("completion", CompletionCommand.Create),
+        ("completion", ShellCompletionCommand.Create),
     ];
 
     /// <summary>Runs the verb that the arguments name: one of these, or of those that another program adds.</summary>
@@ -87,7 +87,12 @@ internal static class OrdoProgram
         }
 
         var variables = Environment.GetEnvironmentVariables().Keys.Cast<string>();
-        foreach (var warning in EnvironmentCheck.GetWarnings(variables, runsMembers: commandName is "serve" or "up"))
+        foreach (
+            var warning in EnvironmentVariableChecker.GetWarnings(
+                variables,
+                runsMembers: commandName is "serve" or "up"
+            )
+        )
         {
             StandardError.WriteLine(warning);
         }

@@ -9,7 +9,7 @@ internal static class ClientLimits
     /// <summary>The bytes of one part of a checkpoint.</summary>
     public const int CheckpointPartBytes = 512 * 1024;
 
-    private const int MaxFormattedNumbers = 1000;
+    private const int MaxFormattedNumbersPerRequest = 1000;
     private const int MaxMessagesPerBatch = 1000;
     private const int MaxMessageBytes = 1_000_000;
     private const int MaxCheckpointBytes = 64 * 1024 * 1024;
@@ -17,7 +17,7 @@ internal static class ClientLimits
     private const int MaxNameLength = 200;
     private const int MaxIdempotencyKeyLength = 200;
     private const int MaxIdsPerRequest = 100_000;
-    private const long MaxStep = 1_000_000_000;
+    private const long MaxSequenceStep = 1_000_000_000;
     private static readonly DateOnly MinDocumentDate = new(2001, 1, 1);
     private static readonly DateOnly MaxDocumentDate = new(2099, 12, 31);
     private static readonly TimeSpan MinKeyRetention = TimeSpan.FromSeconds(1);
@@ -33,7 +33,7 @@ internal static class ClientLimits
         if (name.Length is 0 or > MaxNameLength || name.AsSpan().ContainsAnyExcept(NameCharacters))
         {
             throw new ArgumentException(
-                $"'{Truncate(name)}' is no name of a {kind}; allowed: 1 to {MaxNameLength} characters out of A-Z a-z 0-9 . _ : -",
+                $"'{TruncateForErrorMessage(name)}' is no name of a {kind}; allowed: 1 to {MaxNameLength} characters out of A-Z a-z 0-9 . _ : -",
                 nameof(name)
             );
         }
@@ -50,13 +50,13 @@ internal static class ClientLimits
         )
         {
             throw new ArgumentException(
-                $"'{Truncate(idempotencyKey)}' is no key; allowed: 1 to {MaxIdempotencyKeyLength} visible ASCII characters, no space.",
+                $"'{TruncateForErrorMessage(idempotencyKey)}' is no key; allowed: 1 to {MaxIdempotencyKeyLength} visible ASCII characters, no space.",
                 nameof(idempotencyKey)
             );
         }
     }
 
-    public static void CheckCount(int count)
+    public static void CheckIdCount(int count)
     {
         if (count is < 1 or > MaxIdsPerRequest)
         {
@@ -77,11 +77,11 @@ internal static class ClientLimits
             );
         }
 
-        if (count is < 1 or > MaxFormattedNumbers)
+        if (count is < 1 or > MaxFormattedNumbersPerRequest)
         {
             throw new ArgumentOutOfRangeException(
                 nameof(count),
-                $"The count is {count}; allowed: 1 to {MaxFormattedNumbers} where each number has a text."
+                $"The count is {count}; allowed: 1 to {MaxFormattedNumbersPerRequest} where each number has a text."
             );
         }
     }
@@ -96,9 +96,12 @@ internal static class ClientLimits
             );
         }
 
-        if (step is < 1 or > MaxStep)
+        if (step is < 1 or > MaxSequenceStep)
         {
-            throw new ArgumentOutOfRangeException(nameof(step), $"The step is {step}; allowed: 1 to {MaxStep}.");
+            throw new ArgumentOutOfRangeException(
+                nameof(step),
+                $"The step is {step}; allowed: 1 to {MaxSequenceStep}."
+            );
         }
 
         CheckKeyRetention(keyRetention ?? MaxKeyRetention);
@@ -123,7 +126,7 @@ internal static class ClientLimits
         )
         {
             throw new ArgumentException(
-                $"'{Truncate(contentType ?? "")}' is no type; allowed: at most {MaxContentTypeLength} visible ASCII characters.",
+                $"'{TruncateForErrorMessage(contentType ?? "")}' is no type; allowed: at most {MaxContentTypeLength} visible ASCII characters.",
                 nameof(contentType)
             );
         }
@@ -186,5 +189,5 @@ internal static class ClientLimits
         }
     }
 
-    private static string Truncate(string text) => text.Length <= 40 ? text : $"{text.AsSpan(0, 40)}…";
+    private static string TruncateForErrorMessage(string text) => text.Length <= 40 ? text : $"{text.AsSpan(0, 40)}…";
 }

@@ -16,7 +16,7 @@ namespace Ordo.Client;
 public sealed class OrdoClient : IOrdoClient, IReplicaOwner, IDisposable
 {
     private readonly ClientSettings _settings;
-    private readonly RequestPool _pool = new();
+    private readonly RequestPool _requestPool = new();
     private readonly CancellationTokenSource _closingSource = new();
     private int _disposed;
 
@@ -42,13 +42,13 @@ public sealed class OrdoClient : IOrdoClient, IReplicaOwner, IDisposable
         );
         Streams = new SessionStreamPool(Connections, settings, _closingSource.Token);
         Invoker = new UnaryCallInvoker(Connections, settings, _closingSource.Token);
-        Writer = new SessionWriter(Invoker);
+        SessionWriter = new SessionWriter(Invoker);
     }
 
     internal MemberConnectionManager Connections { get; }
     internal SessionStreamPool Streams { get; }
     internal UnaryCallInvoker Invoker { get; }
-    internal SessionWriter Writer { get; }
+    internal SessionWriter SessionWriter { get; }
     internal ReplicaRegistry Replicas { get; } = new();
 
     ReplicaRegistry IReplicaOwner.Replicas => Replicas;
@@ -71,7 +71,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaOwner, IDisposable
         do
         {
             page = await Invoker
-                .ReadAsync(
+                .InvokeReadAsync(
                     static (member, request, options) => member.Sequences.ListAsync(request, options),
                     request,
                     cancellationToken
@@ -104,7 +104,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaOwner, IDisposable
         do
         {
             page = await Invoker
-                .ReadAsync(
+                .InvokeReadAsync(
                     static (member, request, options) => member.Topics.ListAsync(request, options),
                     request,
                     cancellationToken
@@ -123,7 +123,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaOwner, IDisposable
     public async Task<ClusterInfo> DescribeClusterAsync(CancellationToken cancellationToken = default) =>
         ProtocolMapper.ToClusterInfo(
             await Invoker
-                .ReadAsync(UnaryCallInvoker.DescribeRpc, new DescribeRequest(), cancellationToken)
+                .InvokeReadAsync(UnaryCallInvoker.DescribeRpc, new DescribeRequest(), cancellationToken)
                 .ConfigureAwait(false)
         );
 
@@ -140,7 +140,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaOwner, IDisposable
 
         await _closingSource.CancelAsync().ConfigureAwait(false);
         var sessions = await Streams.CloseAsync().ConfigureAwait(false);
-        await Invoker.CloseSessionsAsync([.. sessions, Writer.SessionId]).ConfigureAwait(false);
+        await Invoker.CloseSessionsAsync([.. sessions, SessionWriter.SessionId]).ConfigureAwait(false);
         await Connections.DisposeAsync().ConfigureAwait(false);
         _settings.Certificate?.Dispose();
         _closingSource.Dispose();
@@ -165,25 +165,25 @@ public sealed class OrdoClient : IOrdoClient, IReplicaOwner, IDisposable
     }
 
     /// <summary>Puts a request on its way. Whatever is wrong is told by the request's task.</summary>
-    internal PendingRequest EnqueueNext(
+    internal PendingRequest EnqueueNextIdRequest(
         RemoteSequence sequence,
         int count,
         string? idempotencyKey,
         CancellationToken cancellationToken
-    ) => Enqueue(sequence.Name, sequence.MustExist, count, payload: null, idempotencyKey, cancellationToken);
+    ) => EnqueueRequest(sequence.Name, sequence.MustExist, count, payload: null, idempotencyKey, cancellationToken);
 
     /// <summary>
     /// Puts messages on their way, or documents that want numbers, in the place of a request for ids.
     /// </summary>
-    internal PendingRequest EnqueuePayload(
+    internal PendingRequest EnqueuePayloadRequest(
         string topic,
         bool mustExist,
         IMessage payload,
         string? idempotencyKey,
         CancellationToken cancellationToken
-    ) => Enqueue(topic, mustExist, count: 1, payload, idempotencyKey, cancellationToken);
+    ) => EnqueueRequest(topic, mustExist, count: 1, payload, idempotencyKey, cancellationToken);
 
-    private PendingRequest Enqueue(
+    private PendingRequest EnqueueRequest(
         string name,
         bool mustExist,
         int count,
@@ -192,7 +192,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaOwner, IDisposable
         CancellationToken cancellationToken
     )
     {
-        var request = _pool.Rent();
+        var request = _requestPool.Rent();
         var now = _settings.Clock.GetTimestamp();
         request.Initialize(
             name,
@@ -219,7 +219,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaOwner, IDisposable
         }
         else
         {
-            Streams.Add(request);
+            Streams.SubmitRequest(request);
         }
 
         return request;

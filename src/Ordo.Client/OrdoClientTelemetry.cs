@@ -11,7 +11,7 @@ public static class OrdoClientTelemetry
     /// <summary>The name of the meter and of the activity source.</summary>
     public const string Name = "Ordo.Client";
 
-    private static readonly ActivitySource Source = new(Name);
+    private static readonly ActivitySource ActivitySource = new(Name);
     private static readonly Meter Meter = new(Name);
     private static readonly Counter<long> IdCount = Meter.CreateCounter<long>(
         "ordo.client.ids",
@@ -39,7 +39,7 @@ public static class OrdoClientTelemetry
         "Ids that were given after their caller had cancelled."
     );
 
-    private static readonly Histogram<double> Duration = Meter.CreateHistogram<double>(
+    private static readonly Histogram<double> DurationHistogram = Meter.CreateHistogram<double>(
         "ordo.client.next.duration",
         "s",
         "How long callers waited for ids."
@@ -47,7 +47,7 @@ public static class OrdoClientTelemetry
 
     /// <summary>Whether anybody looks: otherwise calls are not measured at all.</summary>
     internal static bool IsEnabled =>
-        Duration.Enabled || IdCount.Enabled || FailureCount.Enabled || Source.HasListeners();
+        DurationHistogram.Enabled || IdCount.Enabled || FailureCount.Enabled || ActivitySource.HasListeners();
 
     internal static async ValueTask<IdRange> MeasureAsync(
         string sequence,
@@ -55,7 +55,7 @@ public static class OrdoClientTelemetry
         Func<ValueTask<IdRange>> operation
     )
     {
-        using var activity = Source.StartActivity("ordo.next", ActivityKind.Client);
+        using var activity = ActivitySource.StartActivity("ordo.next", ActivityKind.Client);
         activity?.SetTag("ordo.sequence", sequence);
         activity?.SetTag("ordo.count", count);
         var startedAt = Stopwatch.GetTimestamp();
@@ -74,7 +74,7 @@ public static class OrdoClientTelemetry
         }
         finally
         {
-            Duration.Record(Stopwatch.GetElapsedTime(startedAt).TotalSeconds);
+            DurationHistogram.Record(Stopwatch.GetElapsedTime(startedAt).TotalSeconds);
         }
     }
 
@@ -82,27 +82,34 @@ public static class OrdoClientTelemetry
     {
         if (requests > 0)
         {
-            AddIfEnabled(RetryCount, requests);
+            AddToCounterIfEnabled(RetryCount, requests);
         }
     }
 
     internal static void RecordConnection(string member) =>
-        AddIfEnabled(ConnectionCount, 1, new KeyValuePair<string, object?>("member", member));
+        AddToCounterIfEnabled(ConnectionCount, 1, new KeyValuePair<string, object?>("member", member));
 
-    internal static void RecordAbandonedIds(int ids) => AddIfEnabled(AbandonedIdCount, ids);
+    internal static void RecordAbandonedIds(int ids) => AddToCounterIfEnabled(AbandonedIdCount, ids);
 
-    private static void AddIfEnabled(Counter<long> counter, long count, params KeyValuePair<string, object?>[] tags)
+    private static void AddToCounterIfEnabled(
+        Counter<long> counter,
+        long count,
+        params KeyValuePair<string, object?>[] tags
+    )
     {
         if (counter.Enabled)
         {
-            AddIsolated(counter, count, tags);
+            AddToCounterWithoutThrowing(counter, count, tags);
         }
     }
 
     // Listeners are the program's, and may throw. The loops that count here serve all callers and must not end by that:
     // as a task that nobody waits for, a listener's exception goes to TaskScheduler.UnobservedTaskException.
-    private static void AddIsolated(Counter<long> counter, long count, KeyValuePair<string, object?>[] tags) =>
-        new Task(() => counter.Add(count, tags)).RunSynchronously(TaskScheduler.Default);
+    private static void AddToCounterWithoutThrowing(
+        Counter<long> counter,
+        long count,
+        KeyValuePair<string, object?>[] tags
+    ) => new Task(() => counter.Add(count, tags)).RunSynchronously(TaskScheduler.Default);
 
     private static string GetOutcomeTag(Exception failure) =>
         failure switch

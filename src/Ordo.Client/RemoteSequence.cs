@@ -21,8 +21,8 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
             return GetFirstIdAsync(RequestIdsWithTelemetryAsync(1, idempotencyKey, cancellationToken));
         }
 
-        var request = client.EnqueueNext(this, 1, idempotencyKey, cancellationToken);
-        return new ValueTask<long>(request, request.Version);
+        var request = client.EnqueueNextIdRequest(this, 1, idempotencyKey, cancellationToken);
+        return new ValueTask<long>(request, request.ValueTaskVersion);
     }
 
     public ValueTask<IdRange> NextAsync(
@@ -31,7 +31,7 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
         CancellationToken cancellationToken = default
     )
     {
-        ClientLimits.CheckCount(count);
+        ClientLimits.CheckIdCount(count);
         ClientLimits.CheckIdempotencyKey(idempotencyKey);
         return OrdoClientTelemetry.IsEnabled
             ? RequestIdsWithTelemetryAsync(count, idempotencyKey, cancellationToken)
@@ -54,7 +54,7 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
             KeyRetentionMs = (long)(keyRetention?.TotalMilliseconds ?? 0),
         };
         var reply = await client
-            .Writer.WriteAsync(
+            .SessionWriter.WriteAsync(
                 static (member, request, options) => member.Sequences.CreateAsync(request, options),
                 request,
                 static (request, session) => request.Session = session,
@@ -97,7 +97,7 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
         ArgumentNullException.ThrowIfNull(number);
         ArgumentNullException.ThrowIfNull(reason);
         await client
-            .Writer.WriteAsync(
+            .SessionWriter.WriteAsync(
                 static (member, request, options) => member.Registers.VoidAsync(request, options),
                 new VoidRequest
                 {
@@ -127,7 +127,7 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
             PeriodStartIds = { format.PeriodStartIds.ToDictionary() },
         };
         var reply = await client
-            .Writer.WriteAsync(
+            .SessionWriter.WriteAsync(
                 static (member, request, options) => member.Registers.CreateAsync(request, options),
                 request,
                 static (request, session) => request.Session = session,
@@ -145,7 +145,7 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
         ClientLimits.CheckKeyRetention(keyRetention);
         var request = new SetKeyRetentionRequest { Name = Name, KeyRetentionMs = (long)keyRetention.TotalMilliseconds };
         var reply = await client
-            .Writer.WriteAsync(
+            .SessionWriter.WriteAsync(
                 static (member, request, options) => member.Sequences.SetKeyRetentionAsync(request, options),
                 request,
                 static (request, session) => request.Session = session,
@@ -161,7 +161,7 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
     )
     {
         var reply = await client
-            .Invoker.ReadOrDefaultAsync(
+            .Invoker.InvokeReadOrDefaultAsync(
                 static (member, request, options) => member.Sequences.GetAsync(request, options),
                 new GetRequest { Name = Name, Level = (Protocol.V1.ReadLevel)readLevel },
                 cancellationToken
@@ -179,7 +179,7 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
         ArgumentNullException.ThrowIfNull(idempotencyKey);
         ClientLimits.CheckIdempotencyKey(idempotencyKey);
         var reply = await client
-            .Invoker.ReadOrDefaultAsync(
+            .Invoker.InvokeReadOrDefaultAsync(
                 static (member, request, options) => member.Sequences.GetKeyAsync(request, options),
                 new GetKeyRequest
                 {
@@ -198,7 +198,7 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
         try
         {
             await client
-                .Writer.WriteAsync(
+                .SessionWriter.WriteAsync(
                     static (member, request, options) => member.Sequences.RemoveAsync(request, options),
                     new RemoveRequest { Name = Name },
                     static (request, session) => request.Session = session,
@@ -218,14 +218,14 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
 
     private ValueTask<IdRange> RequestIdsAsync(int count, string? idempotencyKey, CancellationToken cancellationToken)
     {
-        var request = client.EnqueueNext(this, count, idempotencyKey, cancellationToken);
-        return new ValueTask<IdRange>(request, request.Version);
+        var request = client.EnqueueNextIdRequest(this, count, idempotencyKey, cancellationToken);
+        return new ValueTask<IdRange>(request, request.ValueTaskVersion);
     }
 
     private ValueTask<IdRange> RequestIdsAsync(Issue issue, string? idempotencyKey, CancellationToken cancellationToken)
     {
-        var request = client.EnqueuePayload(Name, mustExist: true, issue, idempotencyKey, cancellationToken);
-        return new ValueTask<IdRange>(request, request.Version);
+        var request = client.EnqueuePayloadRequest(Name, mustExist: true, issue, idempotencyKey, cancellationToken);
+        return new ValueTask<IdRange>(request, request.ValueTaskVersion);
     }
 
     // Apart from its callers, so that those whom nobody observes allocate no closure.

@@ -27,7 +27,7 @@ public sealed class ByteWriter(int capacity = 256)
     /// Makes room for <paramref name="count"/> bytes and hands them out to be filled; they count as written.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public Span<byte> Reserve(int count)
+    public Span<byte> AppendSpan(int count)
     {
         if (_bytes.Length - Length < count)
         {
@@ -39,13 +39,13 @@ public sealed class ByteWriter(int capacity = 256)
         return span;
     }
 
-    public void WriteByte(byte value) => Reserve(1)[0] = value;
+    public void WriteByte(byte value) => AppendSpan(1)[0] = value;
 
     public void WriteBool(bool value) => WriteByte(value ? (byte)1 : (byte)0);
 
-    public void WriteUInt32(uint value) => BinaryPrimitives.WriteUInt32LittleEndian(Reserve(4), value);
+    public void WriteUInt32(uint value) => BinaryPrimitives.WriteUInt32LittleEndian(AppendSpan(4), value);
 
-    public void WriteUInt64(ulong value) => BinaryPrimitives.WriteUInt64LittleEndian(Reserve(8), value);
+    public void WriteUInt64(ulong value) => BinaryPrimitives.WriteUInt64LittleEndian(AppendSpan(8), value);
 
     /// <summary>Writes an unsigned number in 1 to 10 bytes (LEB128): small numbers are short.</summary>
     public void WriteVarUInt64(ulong value)
@@ -57,7 +57,7 @@ public sealed class ByteWriter(int capacity = 256)
         }
 
         const int maxLength = 10;
-        var bytes = Reserve(maxLength);
+        var bytes = AppendSpan(maxLength);
         var count = 0;
         for (; value >= 0x80; value >>= 7)
         {
@@ -72,7 +72,7 @@ public sealed class ByteWriter(int capacity = 256)
     public void WriteVarInt64(long value) => WriteVarUInt64((ulong)((value << 1) ^ (value >> 63)));
 
     /// <summary>Writes bytes without their length.</summary>
-    public void WriteBytes(ReadOnlySpan<byte> bytes) => bytes.CopyTo(Reserve(bytes.Length));
+    public void WriteBytes(ReadOnlySpan<byte> bytes) => bytes.CopyTo(AppendSpan(bytes.Length));
 
     /// <summary>Writes a length and then the bytes.</summary>
     public void WriteLengthPrefixedBytes(ReadOnlySpan<byte> bytes)
@@ -86,7 +86,7 @@ public sealed class ByteWriter(int capacity = 256)
     {
         var count = Encoding.UTF8.GetByteCount(text);
         WriteVarUInt64((ulong)count);
-        Encoding.UTF8.GetBytes(text, Reserve(count));
+        Encoding.UTF8.GetBytes(text, AppendSpan(count));
     }
 
     public byte[] ToArray() => WrittenSpan.ToArray();

@@ -21,7 +21,7 @@ internal enum ReplicationMode
 /// </summary>
 internal sealed class FollowerProgress(MemberId member)
 {
-    private readonly Queue<LogIndex> _inflight = new();
+    private readonly Queue<LogIndex> _inflightLastIndexes = new();
     private bool _wasActiveInPreviousCheck;
 
     public MemberId Member { get; } = member;
@@ -52,12 +52,12 @@ internal sealed class FollowerProgress(MemberId member)
     public long AckedHeartbeatRound { get; set; }
 
     /// <summary>
-    /// The last entry sent before the heartbeat of <see cref="LossCheckRound"/>: the answer must show it as received.
+    /// The last entry sent before the heartbeat of <see cref="AwaitedHeartbeatRound"/>: the answer must show it as received.
     /// </summary>
-    public LogIndex LossCheckIndex { get; private set; }
+    public LogIndex LastIndexSentBeforeHeartbeat { get; private set; }
 
     /// <summary>The heartbeat whose answer is awaited to find what is lost.</summary>
-    public long LossCheckRound { get; private set; }
+    public long AwaitedHeartbeatRound { get; private set; }
 
     /// <summary>The commit index that this follower was told.</summary>
     public LogIndex SentCommitIndex { get; set; }
@@ -86,9 +86,9 @@ internal sealed class FollowerProgress(MemberId member)
     /// <summary>
     /// The round of heartbeats behind which the probe or piece was sent: the answer to a later one shows a loss.
     /// </summary>
-    public long LastSendRound { get; set; }
+    public long HeartbeatRoundAtLastSend { get; set; }
 
-    public int InflightCount => _inflight.Count;
+    public int InflightCount => _inflightLastIndexes.Count;
 
     /// <summary>A new term: nothing is known but that the follower may have everything.</summary>
     public void Reset(LogIndex lastIndex)
@@ -99,8 +99,8 @@ internal sealed class FollowerProgress(MemberId member)
         _wasActiveInPreviousCheck = false;
         SentCommitIndex = default;
         AwaitedCommitIndex = default;
-        LossCheckIndex = default;
-        LossCheckRound = 0;
+        LastIndexSentBeforeHeartbeat = default;
+        AwaitedHeartbeatRound = 0;
         BecomeProbe(lastIndex + 1);
     }
 
@@ -121,10 +121,10 @@ internal sealed class FollowerProgress(MemberId member)
     /// <summary>A heartbeat leaves behind everything sent so far.</summary>
     public void OnHeartbeatSent(long round)
     {
-        if (AckedHeartbeatRound >= LossCheckRound) // Rounds of reads may follow each other faster than a farther member answers.
+        if (AckedHeartbeatRound >= AwaitedHeartbeatRound) // Rounds of reads may follow each other faster than a farther member answers.
         {
-            LossCheckRound = round;
-            LossCheckIndex = NextIndex - 1;
+            AwaitedHeartbeatRound = round;
+            LastIndexSentBeforeHeartbeat = NextIndex - 1;
         }
     }
 
@@ -135,7 +135,7 @@ internal sealed class FollowerProgress(MemberId member)
         IsProbeInFlight = false;
         ProbeLastIndex = default;
         ClearSnapshotBuffer();
-        _inflight.Clear();
+        _inflightLastIndexes.Clear();
     }
 
     public void BecomeSnapshot()
@@ -146,22 +146,22 @@ internal sealed class FollowerProgress(MemberId member)
         IsSnapshotPaused = false;
         IsProbingSnapshot = false;
         ClearSnapshotBuffer();
-        _inflight.Clear();
+        _inflightLastIndexes.Clear();
     }
 
     /// <summary>A message that ends at <paramref name="lastIndex"/> is on its way.</summary>
     public void OnEntriesSent(LogIndex lastIndex)
     {
         NextIndex = lastIndex + 1;
-        _inflight.Enqueue(lastIndex);
+        _inflightLastIndexes.Enqueue(lastIndex);
     }
 
     /// <summary>The follower has everything up to <paramref name="matchIndex"/>. True when that is news.</summary>
     public bool TryAdvanceMatchIndex(LogIndex matchIndex)
     {
-        while (_inflight.TryPeek(out var sent) && sent <= matchIndex)
+        while (_inflightLastIndexes.TryPeek(out var sent) && sent <= matchIndex)
         {
-            _inflight.Dequeue();
+            _inflightLastIndexes.Dequeue();
         }
 
         if (matchIndex <= MatchIndex)
@@ -182,7 +182,7 @@ internal sealed class FollowerProgress(MemberId member)
         Mode = ReplicationMode.Pipeline;
         NextIndex = LogIndex.Max(MatchIndex, receivedIndex) + 1;
         ClearSnapshotBuffer();
-        _inflight.Clear();
+        _inflightLastIndexes.Clear();
     }
 
     private void ClearSnapshotBuffer()

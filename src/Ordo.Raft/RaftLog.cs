@@ -63,10 +63,10 @@ public sealed class RaftLog
     /// <summary>
     /// Whether the log holds an entry of this term at this index (the consistency check of AppendEntries).
     /// </summary>
-    public bool Matches(LogIndex index, Term term) => TermAt(index) == term;
+    public bool ContainsEntry(LogIndex index, Term term) => TermAt(index) == term;
 
     /// <summary>Whether a candidate's log is at least as up to date as this one (paper §5.4.1).</summary>
-    public bool IsUpToDate(LogIndex lastIndex, Term lastTerm) =>
+    public bool IsCandidateUpToDate(LogIndex lastIndex, Term lastTerm) =>
         lastTerm > LastTerm || (lastTerm == LastTerm && lastIndex >= LastIndex);
 
     public void Append(RaftEntry entry)
@@ -91,7 +91,7 @@ public sealed class RaftLog
     }
 
     /// <summary>Forgets everything: the log goes on behind a snapshot that is durable.</summary>
-    public void Reset(LogIndex index, Term term)
+    public void ResetToSnapshot(LogIndex index, Term term)
     {
         _entries.Clear();
         _cachedSlice = [];

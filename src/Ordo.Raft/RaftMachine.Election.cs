@@ -92,7 +92,7 @@ public sealed partial class RaftMachine
         var granted =
             request.Term > Term
             && !HasRecentLeaderContact
-            && _log.IsUpToDate(request.LastLogIndex, request.LastLogTerm)
+            && _log.IsCandidateUpToDate(request.LastLogIndex, request.LastLogTerm)
             && !HasCampaignPriorityOver(from, request);
         if (granted && _now < _staggeredElectionDeadline)
         {
@@ -127,7 +127,7 @@ public sealed partial class RaftMachine
     private void HandleVoteRequest(MemberId from, VoteRequest request)
     {
         var canVote = _votedFor.IsNone || _votedFor == from;
-        var granted = canVote && Leader.IsNone && _log.IsUpToDate(request.LastLogIndex, request.LastLogTerm);
+        var granted = canVote && Leader.IsNone && _log.IsCandidateUpToDate(request.LastLogIndex, request.LastLogTerm);
         if (granted)
         {
             SetHardState(Term, from);
@@ -197,7 +197,7 @@ public sealed partial class RaftMachine
         FailReads();
         CloseOutgoingSnapshot();
         _transferTarget = MemberId.None;
-        _leaderMatchIndex = default;
+        _lastIndexMatchingLeader = default;
         _leaderCommitIndex = default;
         _acknowledgedIndex = default;
     }
@@ -228,7 +228,7 @@ public sealed partial class RaftMachine
 
     private bool CheckQuorumActive()
     {
-        var activeVoters = CountVoters(voter => voter.IsActive);
+        var activeVoters = CountMatchingVoters(voter => voter.IsActive);
         Array.ForEach(_peerProgress, progress => progress.ResetActivity());
 
         _quorumCheckDeadline = _now + _options.ElectionTimeoutMin;
@@ -256,7 +256,7 @@ public sealed partial class RaftMachine
     private void EnterTerm(Term term, MemberId vote)
     {
         _messagesAwaitingFlush.Clear();
-        _leaderMatchIndex = default;
+        _lastIndexMatchingLeader = default;
         _leaderCommitIndex = default;
         _acknowledgedIndex = default;
         _isAckDue = false;

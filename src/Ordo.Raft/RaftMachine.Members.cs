@@ -54,7 +54,7 @@ public sealed partial class RaftMachine
     /// <summary>
     /// Whether this member leads, and another one holds all that was committed at the last heartbeat.
     /// </summary>
-    public bool HasCaughtUp(MemberId member) =>
+    public bool IsFollowerCaughtUp(MemberId member) =>
         Role == RaftRole.Leader
         && FindProgress(member) is { Mode: ReplicationMode.Pipeline } progress
         && progress.MatchIndex >= _commitIndexAtLastHeartbeat;
@@ -144,7 +144,7 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>How many voters meet a condition; this one counts if it has a vote.</summary>
-    private int CountVoters(Predicate<FollowerProgress> predicate)
+    private int CountMatchingVoters(Predicate<FollowerProgress> predicate)
     {
         var count = 0;
         foreach (var voter in _voterProgress)

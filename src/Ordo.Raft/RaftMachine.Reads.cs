@@ -21,7 +21,7 @@ public sealed partial class RaftMachine
     private readonly List<(MemberId From, long Ticket)> _readsInCurrentRound = [];
     private readonly List<long> _forwardedReads = [];
     private LogIndex _readIndex;
-    private long _readRound;
+    private long _readHeartbeatRound;
     private long _heartbeatRound;
 
     /// <summary>Asks for a point in the order that covers everything acknowledged before this call.</summary>
@@ -61,19 +61,19 @@ public sealed partial class RaftMachine
     {
         if (Role == RaftRole.Leader && _waitingReads.Count < MaxWaitingReads)
         {
-            _waitingReads.Add((from, request.Ticket));
+            _waitingReads.Add((from, request.RequestId));
         }
     }
 
     private void HandleReadIndexReply(ReadIndexReply reply)
     {
-        if (!_forwardedReads.Remove(reply.Ticket))
+        if (!_forwardedReads.Remove(reply.RequestId))
         {
             return;
         }
 
-        AdvanceCommit(LogIndex.Min(reply.ReadIndex, LogIndex.Max(_leaderMatchIndex, CommitIndex)));
-        _effects.CompletedReadBarriers.Add((reply.Ticket, reply.ReadIndex));
+        AdvanceCommit(LogIndex.Min(reply.ReadIndex, LogIndex.Max(_lastIndexMatchingLeader, CommitIndex)));
+        _effects.CompletedReadBarriers.Add((reply.RequestId, reply.ReadIndex));
     }
 
     /// <summary>
@@ -94,7 +94,7 @@ public sealed partial class RaftMachine
             return;
         }
 
-        _readRound = _heartbeatRound + 1;
+        _readHeartbeatRound = _heartbeatRound + 1;
         _readIndex = CommitIndex;
         _readsInCurrentRound.AddRange(_waitingReads);
         _waitingReads.Clear();
@@ -113,7 +113,7 @@ public sealed partial class RaftMachine
         var confirmed = 0;
         foreach (var voter in _voterProgress)
         {
-            confirmed += voter.Member == _options.Self || voter.AckedHeartbeatRound >= _readRound ? 1 : 0;
+            confirmed += voter.Member == _options.Self || voter.AckedHeartbeatRound >= _readHeartbeatRound ? 1 : 0;
         }
 
         return confirmed >= _voters.QuorumSize;

@@ -14,7 +14,7 @@ public sealed partial class RaftMachine
 
     // Follower: how far the log is known to equal the leader's, how far that is committed as told, and what of it was
     // acknowledged.
-    private LogIndex _leaderMatchIndex;
+    private LogIndex _lastIndexMatchingLeader;
     private LogIndex _leaderCommitIndex;
     private LogIndex _acknowledgedIndex;
     private bool _isAckDue;
@@ -131,7 +131,7 @@ public sealed partial class RaftMachine
             case ReplicationMode.Probe when !follower.IsProbeInFlight:
                 follower.ProbeLastIndex = SendAppend(follower);
                 follower.IsProbeInFlight = true;
-                follower.LastSendRound = _heartbeatRound;
+                follower.HeartbeatRoundAtLastSend = _heartbeatRound;
                 break;
             case ReplicationMode.Pipeline:
                 while (follower.NextIndex <= _log.LastIndex && follower.InflightCount < _options.MaxInflightAppends)
@@ -189,16 +189,16 @@ public sealed partial class RaftMachine
             entries = entries[committedCount..];
             previous = CommitIndex;
         }
-        else if (!_log.Matches(previous, request.PrevLogTerm))
+        else if (!_log.ContainsEntry(previous, request.PrevLogTerm))
         {
             Send(from, CreateAppendRejection(request));
             return;
         }
 
         AppendNewEntries(entries);
-        _leaderMatchIndex = LogIndex.Max(_leaderMatchIndex, previous + entries.Length);
+        _lastIndexMatchingLeader = LogIndex.Max(_lastIndexMatchingLeader, previous + entries.Length);
         _isAckDue = true;
-        AdvanceCommit(LogIndex.Min(LogIndex.Max(request.LeaderCommit, _leaderCommitIndex), _leaderMatchIndex));
+        AdvanceCommit(LogIndex.Min(LogIndex.Max(request.LeaderCommit, _leaderCommitIndex), _lastIndexMatchingLeader));
     }
 
     /// <summary>
@@ -219,7 +219,7 @@ public sealed partial class RaftMachine
     {
         foreach (var entry in entries)
         {
-            if (_log.Matches(entry.Index, entry.Term))
+            if (_log.ContainsEntry(entry.Index, entry.Term))
             {
                 continue;
             }
@@ -256,8 +256,11 @@ public sealed partial class RaftMachine
     /// </summary>
     private void AcknowledgeEntries()
     {
-        var flushed = LogIndex.Min(_leaderMatchIndex, _log.FlushedIndex);
-        if (Leader.IsNone || (flushed <= _acknowledgedIndex && !(_isAckDue && _leaderMatchIndex <= _log.FlushedIndex)))
+        var flushed = LogIndex.Min(_lastIndexMatchingLeader, _log.FlushedIndex);
+        if (
+            Leader.IsNone
+            || (flushed <= _acknowledgedIndex && !(_isAckDue && _lastIndexMatchingLeader <= _log.FlushedIndex))
+        )
         {
             return;
         }
@@ -346,8 +349,8 @@ public sealed partial class RaftMachine
             new HeartbeatReply(
                 Term,
                 heartbeat.Round,
-                _leaderMatchIndex,
-                LogIndex.Min(_leaderMatchIndex, _log.FlushedIndex)
+                _lastIndexMatchingLeader,
+                LogIndex.Min(_lastIndexMatchingLeader, _log.FlushedIndex)
             )
         );
     }
@@ -356,7 +359,7 @@ public sealed partial class RaftMachine
     {
         OnLeaderContact(from);
         _leaderCommitIndex = LogIndex.Max(_leaderCommitIndex, notice.LeaderCommit);
-        AdvanceCommit(LogIndex.Min(_leaderCommitIndex, _leaderMatchIndex));
+        AdvanceCommit(LogIndex.Min(_leaderCommitIndex, _lastIndexMatchingLeader));
     }
 
     private void HandleHeartbeatReply(MemberId from, HeartbeatReply reply)
@@ -370,8 +373,9 @@ public sealed partial class RaftMachine
         UpdateFollowerProgress(progress, reply.MatchIndex, reply.ReceivedIndex);
         var lost =
             progress.Mode == ReplicationMode.Pipeline
-                ? reply.Round >= progress.LossCheckRound && reply.ReceivedIndex < progress.LossCheckIndex
-                : reply.Round > progress.LastSendRound;
+                ? reply.Round >= progress.AwaitedHeartbeatRound
+                    && reply.ReceivedIndex < progress.LastIndexSentBeforeHeartbeat
+                : reply.Round > progress.HeartbeatRoundAtLastSend;
         if (lost)
         {
             RestartReplication(progress); // What was sent before that heartbeat has not arrived.

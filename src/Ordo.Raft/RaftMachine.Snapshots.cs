@@ -22,7 +22,7 @@ public sealed partial class RaftMachine
     /// <summary>A snapshot up to this index is durable here, so that entries up to it may go.</summary>
     /// <remarks>The last <paramref name="retainEntries"/> of them stay, as far as they weigh no more than
     /// <paramref name="retainBytes"/>: they spare a member that is a little behind the whole snapshot.</remarks>
-    public void Compact(LogIndex snapshotIndex, int retainEntries, long retainBytes)
+    public void CompactLog(LogIndex snapshotIndex, int retainEntries, long retainBytes)
     {
         var covered = LogIndex.Min(LogIndex.Min(snapshotIndex, _lastApplied), _log.LastIndex);
         var limit = _log.FindCompactionIndex(covered, retainEntries, retainBytes);
@@ -100,20 +100,20 @@ public sealed partial class RaftMachine
             return false;
         }
 
-        if (_log.Matches(index, term))
+        if (_log.ContainsEntry(index, term))
         {
             _log.CompactTo(index); // The log goes on beyond it (figure 13, rule 6): what follows stays.
         }
         else
         {
-            _log.Reset(index, term);
+            _log.ResetToSnapshot(index, term);
         }
 
         RestoreMembershipFromSnapshot(index, members ?? new Membership(_options.Voters));
 
         CommitIndex = LogIndex.Max(CommitIndex, index);
         _lastApplied = index;
-        _leaderMatchIndex = LogIndex.Max(_leaderMatchIndex, index);
+        _lastIndexMatchingLeader = LogIndex.Max(_lastIndexMatchingLeader, index);
         _isAckDue = true;
         return true;
     }
@@ -170,7 +170,7 @@ public sealed partial class RaftMachine
             return;
         }
 
-        follower.LastSendRound = _heartbeatRound;
+        follower.HeartbeatRoundAtLastSend = _heartbeatRound;
         while (!follower.IsSnapshotPaused)
         {
             var offset = Math.Min(follower.SnapshotSentOffset, snapshot.TotalBytes);
@@ -244,7 +244,10 @@ public sealed partial class RaftMachine
         OnLeaderContact(from);
         if (chunk.LastIncludedIndex <= _lastApplied)
         {
-            _leaderMatchIndex = LogIndex.Max(_leaderMatchIndex, LogIndex.Min(chunk.LastIncludedIndex, CommitIndex));
+            _lastIndexMatchingLeader = LogIndex.Max(
+                _lastIndexMatchingLeader,
+                LogIndex.Min(chunk.LastIncludedIndex, CommitIndex)
+            );
             _isAckDue = true;
             return;
         }

@@ -70,7 +70,7 @@ public sealed partial class RaftMachine
     private long _flushingHardStateVersion;
     private long _lastPersistId;
     private bool _isPersistInFlight;
-    private bool _isCommitIndexDue;
+    private bool _shouldPersistCommitIndex;
     private Instant _persistStartedAt;
     private bool _hasFreeSpace = true;
 
@@ -121,14 +121,14 @@ public sealed partial class RaftMachine
     public LogIndex FlushedIndex => _log.FlushedIndex;
 
     /// <summary>The last entry that the log no longer holds in memory.</summary>
-    public LogIndex BaseIndex => _log.BaseIndex;
+    public LogIndex LastCompactedIndex => _log.BaseIndex;
 
     /// <summary>
     /// The term of an entry, or null when it is cut off or not there. For checkers and for naming snapshots.
     /// </summary>
     public Term? TermAt(LogIndex index) => _log.TermAt(index);
 
-    /// <summary>The entry at an index behind <see cref="BaseIndex"/>. For checkers.</summary>
+    /// <summary>The entry at an index behind <see cref="LastCompactedIndex"/>. For checkers.</summary>
     public RaftEntry EntryAt(LogIndex index) => _log[index];
 
     /// <summary>When <see cref="Tick"/> wants to be called next.</summary>
@@ -190,7 +190,7 @@ public sealed partial class RaftMachine
             return;
         }
 
-        Dispatch(from, raftMessage);
+        DispatchMessage(from, raftMessage);
     }
 
     /// <summary>A connection to or from a peer is open again.</summary>
@@ -291,7 +291,7 @@ public sealed partial class RaftMachine
     /// <summary>Empties the effects that <see cref="CollectEffects"/> gave.</summary>
     public void ClearEffects() => _effects.Clear();
 
-    private void Dispatch(MemberId from, RaftMessage message)
+    private void DispatchMessage(MemberId from, RaftMessage message)
     {
         switch (message)
         {
@@ -393,7 +393,7 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>Makes the next batch to persist carry the commit index, even if nothing else has changed.</summary>
-    public void PersistCommitIndex() => _isCommitIndexDue = true;
+    public void PersistCommitIndex() => _shouldPersistCommitIndex = true;
 
     private void SetHardState(Term term, MemberId vote)
     {
@@ -409,16 +409,16 @@ public sealed partial class RaftMachine
 
     private void CreatePersistBatch()
     {
-        if (_hardStateVersion == _flushedHardStateVersion && !_log.HasUnwrittenEntries && !_isCommitIndexDue)
+        if (_hardStateVersion == _flushedHardStateVersion && !_log.HasUnwrittenEntries && !_shouldPersistCommitIndex)
         {
             return;
         }
 
-        _isCommitIndexDue = false;
+        _shouldPersistCommitIndex = false;
         var previous = _log.WrittenIndex;
         var previousTerm = _log.TermAt(previous)
             ?? throw new RaftInvariantException($"No entry {previous} to write behind.");
-        var entries = _log.TakeUnwrittenEntries(_options.MaxPersistBytes);
+        var entries = _log.TakeUnwrittenEntries(_options.MaxPersistBatchBytes);
         _flushingHardStateVersion = _hardStateVersion;
         _isPersistInFlight = true;
         _persistStartedAt = _now;

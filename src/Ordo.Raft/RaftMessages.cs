@@ -53,10 +53,10 @@ public sealed record HeartbeatReply(Term Term, long Round, LogIndex ReceivedInde
 public sealed record CommitNotice(Term Term, LogIndex LeaderCommit) : RaftMessage(Term);
 
 /// <summary>A follower's barrier: which index covers everything acknowledged by now?</summary>
-public sealed record ReadIndexRequest(Term Term, long Ticket) : RaftMessage(Term);
+public sealed record ReadIndexRequest(Term Term, long RequestId) : RaftMessage(Term);
 
 /// <summary>The answer, given after a majority confirmed the leader.</summary>
-public sealed record ReadIndexReply(Term Term, long Ticket, LogIndex ReadIndex) : RaftMessage(Term);
+public sealed record ReadIndexReply(Term Term, long RequestId, LogIndex ReadIndex) : RaftMessage(Term);
 
 /// <summary>One piece of a snapshot (paper §7, figure 13).</summary>
 public sealed record SnapshotChunk(

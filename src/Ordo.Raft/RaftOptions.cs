@@ -75,7 +75,7 @@ public sealed record RaftOptions
     /// <summary>
     /// The most bytes of entries in one record of the log; with one entry more it stays below the storage's 8 MiB.
     /// </summary>
-    public int MaxPersistBytes { get; init; } = 4 * 1024 * 1024;
+    public int MaxPersistBatchBytes { get; init; } = 4 * 1024 * 1024;
 
     /// <summary>
     /// The most bytes a leader takes in without having committed them; beyond it commands are refused as busy.

@@ -44,7 +44,7 @@ public static class BackupFile
         file.Position = HeaderBytes;
         foreach (var chunk in ReadChunks(file, file.Length - HeaderBytes - ChecksumBytes))
         {
-            loader.Append(chunk.Span);
+            loader.AppendChunk(chunk.Span);
         }
 
         return (clusterId, loader.Finish());

@@ -26,7 +26,7 @@ public sealed record DirectoryIdentity(MemberId Member, Guid DirectoryId, Cluste
     public Guid DiscoveredClusterId { get; init; }
 
     /// <summary>The member with its life, which the cluster gives it.</summary>
-    public MemberId Id => Configuration?.FindByDirectoryId(DirectoryId)?.Id ?? Member;
+    public MemberId MemberIdWithGeneration => Configuration?.FindByDirectoryId(DirectoryId)?.Id ?? Member;
 }
 
 /// <summary>What two members tell each other first on every connection.</summary>
@@ -62,7 +62,7 @@ public sealed record Handshake(
     public Guid DiscoveredClusterId { get; init; }
 
     /// <summary>Whether the sender has no cluster and is still listening for an existing one.</summary>
-    public bool IsDiscovering { get; init; }
+    public bool IsDiscoveringCluster { get; init; }
 
     /// <summary>Whether the sender knows a leader of its cluster.</summary>
     public bool HasLeader { get; init; }
@@ -71,7 +71,7 @@ public sealed record Handshake(
     public bool IsLogEmpty { get; init; }
 
     /// <summary>A hash of the cluster name in the sender's configuration, or an empty ID if there is none.</summary>
-    public Guid NameHash { get; init; }
+    public Guid ClusterNameHash { get; init; }
 
     /// <summary>Whether the sender has no cluster and is allowed to bootstrap one.</summary>
     public bool MayBootstrap { get; init; }
@@ -141,14 +141,14 @@ public sealed class BootstrapMachine
     /// <summary>
     /// How many starts a directory remembers; who was away for more of them cannot tell an older copy.
     /// </summary>
-    private const int MaxIncarnations = 1000;
+    private const int MaxStoredIncarnations = 1000;
 
     private readonly IReadOnlyList<MemberId> _members;
     private readonly bool _isSecure;
     private readonly BootstrapPolicy _policy;
-    private readonly Guid _nameHash;
+    private readonly Guid _clusterNameHash;
     private readonly DuplicateClusterDetector _duplicateDetector;
-    private bool _isDiscovering;
+    private bool _isDiscoveringCluster;
 
     /// <summary>
     /// Starts with what the directory holds. <paramref name="newClusterId"/> is the id if this member is the one to form.
@@ -170,9 +170,9 @@ public sealed class BootstrapMachine
         _members = members;
         _isSecure = isSecure;
         _policy = new BootstrapPolicy(members, identity, newClusterId, name, isSecure);
-        _nameHash = name.Length > 0 ? CreateNameBasedId(name) : Guid.Empty;
-        _duplicateDetector = new DuplicateClusterDetector(_nameHash);
-        _isDiscovering = waitForDiscovery;
+        _clusterNameHash = name.Length > 0 ? CreateNameBasedId(name) : Guid.Empty;
+        _duplicateDetector = new DuplicateClusterDetector(_clusterNameHash);
+        _isDiscoveringCluster = waitForDiscovery;
         Identity = identity;
         if (identity.Configuration is { } configuration && ValidateMemberList(configuration, members) is { } error)
         {
@@ -200,7 +200,7 @@ public sealed class BootstrapMachine
     public Guid DiscoveredClusterId => Identity.DiscoveredClusterId;
 
     /// <summary>Whether the member has no cluster and is still listening for an existing one.</summary>
-    public bool IsDiscovering => _isDiscovering && Identity.Configuration is null;
+    public bool IsDiscoveringCluster => _isDiscoveringCluster && Identity.Configuration is null;
 
     /// <summary>The configured members that are not known to be ready for a bootstrap.</summary>
     public IEnumerable<MemberId> UnreadyMembers => _policy.UnreadyMembers;
@@ -209,20 +209,20 @@ public sealed class BootstrapMachine
     public bool IsWaitingForLeader => _policy.IsWaitingForLeader;
 
     /// <summary>The status of the member. The caller updates it before a handshake and before a start.</summary>
-    public LocalStatus Status { get; set; }
+    public LocalStatus LocalStatus { get; set; }
 
     /// <summary>The newest record that this start has flushed; 0 until <see cref="OnStorageOpened"/>.</summary>
-    public ulong FlushedRecord { get; set; }
+    public ulong FlushedRecordNumber { get; set; }
 
     private bool HasLeftCluster =>
         State is BootstrapState.Removed or BootstrapState.Replaced or BootstrapState.DuplicateCluster;
 
     /// <summary>Creates the handshake that the caller is about to send on an open connection to a peer.</summary>
-    public Handshake BeginHandshake(MemberId peer, IncarnationRecord? lastSeen = null)
+    public Handshake CreateOutgoingHandshake(MemberId peer, IncarnationRecord? lastSeen = null)
     {
         _policy.OnSendingHandshake(peer);
         return new Handshake(
-            Identity.Id,
+            Identity.MemberIdWithGeneration,
             peer,
             Identity.DirectoryId,
             Identity.Configuration,
@@ -233,10 +233,10 @@ public sealed class BootstrapMachine
         {
             Origin = Identity.Origin,
             DiscoveredClusterId = DiscoveredClusterId,
-            IsDiscovering = IsDiscovering,
-            HasLeader = Status.HasLeader,
-            IsLogEmpty = Status.IsLogEmpty,
-            NameHash = _nameHash,
+            IsDiscoveringCluster = IsDiscoveringCluster,
+            HasLeader = LocalStatus.HasLeader,
+            IsLogEmpty = LocalStatus.IsLogEmpty,
+            ClusterNameHash = _clusterNameHash,
             MayBootstrap = State == BootstrapState.Bootstrapping,
         };
     }
@@ -244,7 +244,7 @@ public sealed class BootstrapMachine
     /// <summary>Ends the discovery period, in which an empty directory listens for an existing cluster.</summary>
     public void EndDiscovery()
     {
-        _isDiscovering = false;
+        _isDiscoveringCluster = false;
         TryBootstrap();
     }
 
@@ -260,12 +260,12 @@ public sealed class BootstrapMachine
         Identity with
         {
             HasStarted = true,
-            Incarnations = [.. Identity.Incarnations.TakeLast(MaxIncarnations - 1), incarnation],
+            Incarnations = [.. Identity.Incarnations.TakeLast(MaxStoredIncarnations - 1), incarnation],
             Origin =
                 Identity.Origin.CreatedAtUnixMs == 0
                     ? Identity.Origin with
                     {
-                        CreatedAtUnixMs = Status.UnixMs,
+                        CreatedAtUnixMs = LocalStatus.UnixMs,
                     }
                     : Identity.Origin,
         };
@@ -274,7 +274,7 @@ public sealed class BootstrapMachine
     public void OnStorageOpened(DirectoryIdentity identity)
     {
         Identity = identity;
-        FlushedRecord = identity.Incarnations[^1].RecordNumber;
+        FlushedRecordNumber = identity.Incarnations[^1].RecordNumber;
     }
 
     /// <summary>
@@ -283,7 +283,7 @@ public sealed class BootstrapMachine
     public bool TryRequestReplacement()
     {
         var voters = Identity.Configuration!.Membership.Voters;
-        if (2 * voters.Count(voter => voter != Identity.Id) <= voters.Count)
+        if (2 * voters.Count(voter => voter != Identity.MemberIdWithGeneration) <= voters.Count)
         {
             return false;
         }
@@ -322,7 +322,7 @@ public sealed class BootstrapMachine
     /// An emptied directory gets its mark again; it is known as an older copy by those who remember its starts.
     /// <see cref="BootstrapPolicy"/> replaces half of the cluster ID, so that every bootstrap has its own.
     /// </remarks>
-    public static DirectoryIdentity CreateNamedIdentity(
+    public static DirectoryIdentity CreateNamedClusterIdentity(
         string name,
         IReadOnlyList<MemberId> members,
         MemberId self,
@@ -349,7 +349,7 @@ public sealed class BootstrapMachine
     /// <summary>
     /// Whom members take for their leader where something else orders for them: no member may have this number.
     /// </summary>
-    public static MemberId ExternalBackendId { get; } = new(MemberId.MaxValue);
+    public static MemberId ExternalBackendMemberId { get; } = new(MemberId.MaxValue);
 
     /// <summary>A new directory under that leader, from which all members learn.</summary>
     /// <param name="members">All of them, and the leader.</param>
@@ -367,8 +367,8 @@ public sealed class BootstrapMachine
                         .Select(member => new MemberEntry(
                             member,
                             member == identity.Member ? identity.DirectoryId : CreateNameBasedId($"{name}/{member}"),
-                            IsVoter: member == ExternalBackendId,
-                            ShouldBeVoter: member == ExternalBackendId
+                            IsVoter: member == ExternalBackendMemberId,
+                            ShouldBeVoter: member == ExternalBackendMemberId
                         ))
                         .OrderBy(entry => entry.Id.Value),
                 ]
@@ -381,7 +381,7 @@ public sealed class BootstrapMachine
     public HandshakeRejection? HandleHandshake(Handshake handshake)
     {
         // This comes first, because another cluster may list this address under any member number.
-        DiscoverOtherCluster(handshake);
+        DetectOtherCluster(handshake);
         if (State == BootstrapState.DuplicateCluster)
         {
             return new HandshakeRejection(
@@ -421,7 +421,7 @@ public sealed class BootstrapMachine
             UpdateConfiguration(peerConfiguration);
         }
 
-        return ValidatePeer(Identity.Configuration, handshake) ?? CheckLocalDirectory(handshake);
+        return ValidatePeer(Identity.Configuration, handshake) ?? ValidateLocalDirectory(handshake);
     }
 
     /// <summary>A roster is ordered, and applied by some member: if it is newer, it is right.</summary>
@@ -445,7 +445,7 @@ public sealed class BootstrapMachine
     }
 
     /// <summary>A peer must remember nothing of this directory that is not in it.</summary>
-    private HandshakeRejection? CheckLocalDirectory(Handshake handshake)
+    private HandshakeRejection? ValidateLocalDirectory(Handshake handshake)
     {
         if (HasLeftCluster)
         {
@@ -460,15 +460,15 @@ public sealed class BootstrapMachine
             return CreateCorruptRejection(Identity.Member);
         }
 
-        if (State == BootstrapState.Bootstrapped && (FlushedRecord == 0 || handshake.LastSeenIncarnation is null))
+        if (State == BootstrapState.Bootstrapped && (FlushedRecordNumber == 0 || handshake.LastSeenIncarnation is null))
         {
             return new HandshakeRejection(
-                $"Member {(FlushedRecord == 0 ? Identity.Member : handshake.From)} still reads its log.",
+                $"Member {(FlushedRecordNumber == 0 ? Identity.Member : handshake.From)} still reads its log.",
                 IsTransient: true
             );
         }
 
-        if (State == BootstrapState.Bootstrapped && !ContainsRecord(handshake.LastSeenIncarnation!.Value))
+        if (State == BootstrapState.Bootstrapped && !ContainsLastSeenRecord(handshake.LastSeenIncarnation!.Value))
         {
             Identity = Identity with { IsRolledBack = true };
             State = BootstrapState.RolledBack;
@@ -482,7 +482,7 @@ public sealed class BootstrapMachine
             : null; // Nothing is wrong with the peer.
     }
 
-    private bool ContainsRecord(IncarnationRecord lastSeen)
+    private bool ContainsLastSeenRecord(IncarnationRecord lastSeen)
     {
         var incarnations = Identity.Incarnations;
         for (var index = incarnations.Count - 1; index >= 0; index--)
@@ -490,13 +490,15 @@ public sealed class BootstrapMachine
             if (incarnations[index].Incarnation == lastSeen.Incarnation)
             {
                 return lastSeen.RecordNumber
-                    <= (index == incarnations.Count - 1 ? FlushedRecord : incarnations[index + 1].RecordNumber - 1);
+                    <= (
+                        index == incarnations.Count - 1 ? FlushedRecordNumber : incarnations[index + 1].RecordNumber - 1
+                    );
             }
         }
 
-        return lastSeen.Incarnation <= IncarnationRecord.GetBaseIncarnation(Identity.Id)
+        return lastSeen.Incarnation <= IncarnationRecord.GetBaseIncarnation(Identity.MemberIdWithGeneration)
             || lastSeen == IncarnationRecord.Unknown
-            || (incarnations.Count == MaxIncarnations && lastSeen.Incarnation < incarnations[0].Incarnation);
+            || (incarnations.Count == MaxStoredIncarnations && lastSeen.Incarnation < incarnations[0].Incarnation);
     }
 
     private static HandshakeRejection CreateRolledBackRejection(MemberId member) =>
@@ -536,7 +538,7 @@ public sealed class BootstrapMachine
     }
 
     /// <summary>Handles a handshake that reveals an existing cluster to which this directory does not belong.</summary>
-    private void DiscoverOtherCluster(Handshake handshake)
+    private void DetectOtherCluster(Handshake handshake)
     {
         var requiresTls = _isSecure || Identity.Configuration is { IsSecure: true };
         if (handshake.Configuration is not { } peerConfiguration || (requiresTls && !handshake.IsAuthenticated))
@@ -566,7 +568,7 @@ public sealed class BootstrapMachine
 
         if (peerConfiguration.ClusterId != localConfiguration.ClusterId)
         {
-            if (_duplicateDetector.IsDuplicate(Identity, Status, handshake))
+            if (_duplicateDetector.IsDuplicate(Identity, LocalStatus, handshake))
             {
                 OnClusterDiscovered(peerConfiguration.ClusterId, BootstrapState.DuplicateCluster);
             }
@@ -651,7 +653,11 @@ public sealed class BootstrapMachine
             );
         }
 
-        if (configuration.IsNamed && handshake.Configuration is null && handshake.DiscoveredClusterId == Guid.Empty)
+        if (
+            configuration.HasClusterName
+            && handshake.Configuration is null
+            && handshake.DiscoveredClusterId == Guid.Empty
+        )
         {
             return CreateNotBootstrappedRejection(handshake.From); // It gets the mark of its entry when it joins.
         }
@@ -677,7 +683,10 @@ public sealed class BootstrapMachine
 
     private void TryBootstrap()
     {
-        if (State == BootstrapState.Bootstrapping && _policy.TryComplete(_isDiscovering) is { } identity)
+        if (
+            State == BootstrapState.Bootstrapping
+            && _policy.TryCompleteBootstrap(_isDiscoveringCluster) is { } identity
+        )
         {
             AdoptIdentity(identity);
         }

@@ -18,18 +18,18 @@ namespace Ordo.Replication;
 internal sealed class BootstrapPolicy
 {
     /// <summary>How many leading bytes of a named cluster's ID are the same for every bootstrap.</summary>
-    private const int NamePrefixBytes = 8;
+    private const int ClusterIdPrefixBytes = 8;
 
     private readonly IReadOnlyList<MemberId> _members;
-    private readonly DirectoryIdentity _emptyIdentity;
+    private readonly DirectoryIdentity _emptyDirectoryIdentity;
     private readonly Guid _newClusterId;
     private readonly bool _isSecure;
     private readonly Dictionary<MemberId, Handshake> _readyPeers = [];
-    private readonly HashSet<MemberId> _unreachable = [];
+    private readonly HashSet<MemberId> _unreachablePeers = [];
 
     /// <summary>The peers to which this member has sent a handshake since its last dial to them failed.</summary>
-    private readonly HashSet<MemberId> _contacted = [];
-    private readonly DirectoryIdentity? _namedIdentity;
+    private readonly HashSet<MemberId> _contactedPeers = [];
+    private readonly DirectoryIdentity? _namedClusterIdentity;
 
     /// <param name="members">The configured members, including this one.</param>
     /// <param name="emptyIdentity">The identity of the empty data directory.</param>
@@ -44,18 +44,28 @@ internal sealed class BootstrapPolicy
         bool isSecure
     )
     {
-        (_members, _emptyIdentity, _newClusterId, _isSecure) = (members, emptyIdentity, newClusterId, isSecure);
+        (_members, _emptyDirectoryIdentity, _newClusterId, _isSecure) = (
+            members,
+            emptyIdentity,
+            newClusterId,
+            isSecure
+        );
 
         // A single member has no peers to wait for. A random ID distinguishes its cluster from every earlier one.
         if (name.Length > 0 && members.Count > 1)
         {
-            var namedIdentity = BootstrapMachine.CreateNamedIdentity(name, members, emptyIdentity.Member, isSecure);
+            var namedIdentity = BootstrapMachine.CreateNamedClusterIdentity(
+                name,
+                members,
+                emptyIdentity.Member,
+                isSecure
+            );
             byte[] id =
             [
-                .. GetNamePrefix(namedIdentity.Configuration!.ClusterId),
-                .. newClusterId.ToByteArray(bigEndian: true)[NamePrefixBytes..],
+                .. GetClusterIdPrefix(namedIdentity.Configuration!.ClusterId),
+                .. newClusterId.ToByteArray(bigEndian: true)[ClusterIdPrefixBytes..],
             ];
-            _namedIdentity = namedIdentity with
+            _namedClusterIdentity = namedIdentity with
             {
                 Configuration = namedIdentity.Configuration with { ClusterId = new Guid(id, bigEndian: true) },
             };
@@ -64,7 +74,7 @@ internal sealed class BootstrapPolicy
 
     /// <summary>The configured members that are not known to be ready.</summary>
     public IEnumerable<MemberId> UnreadyMembers =>
-        _members.Where(member => member != _emptyIdentity.Member && !_readyPeers.ContainsKey(member));
+        _members.Where(member => member != _emptyDirectoryIdentity.Member && !_readyPeers.ContainsKey(member));
 
     /// <summary>Whether this member's named cluster has been in use, but no peer knows a leader now.</summary>
     /// <remarks>
@@ -85,24 +95,25 @@ internal sealed class BootstrapPolicy
     {
         if (
             handshake.Configuration is not { } configuration
-            || configuration.FindByDirectoryId(_emptyIdentity.DirectoryId) is not null
+            || configuration.FindByDirectoryId(_emptyDirectoryIdentity.DirectoryId) is not null
         )
         {
             return false;
         }
 
         if (
-            _namedIdentity is null
-            || !GetNamePrefix(configuration.ClusterId)
-                .SequenceEqual(GetNamePrefix(_namedIdentity.Configuration!.ClusterId))
+            _namedClusterIdentity is null
+            || !GetClusterIdPrefix(configuration.ClusterId)
+                .SequenceEqual(GetClusterIdPrefix(_namedClusterIdentity.Configuration!.ClusterId))
         )
         {
             return true;
         }
 
         var remembersThisMember =
-            handshake.To.Value == _emptyIdentity.Member.Value && handshake.LastSeenIncarnation is { Incarnation: > 0 };
-        return remembersThisMember || configuration.FindByDirectoryId(_namedIdentity.DirectoryId) is null;
+            handshake.To.Value == _emptyDirectoryIdentity.Member.Value
+            && handshake.LastSeenIncarnation is { Incarnation: > 0 };
+        return remembersThisMember || configuration.FindByDirectoryId(_namedClusterIdentity.DirectoryId) is null;
     }
 
     /// <summary>Records that this member sends a handshake, as a request or as a response.</summary>
@@ -114,8 +125,8 @@ internal sealed class BootstrapPolicy
     {
         if (_members.Contains(peer.WithoutGeneration))
         {
-            _unreachable.Remove(peer.WithoutGeneration);
-            _contacted.Add(peer.WithoutGeneration);
+            _unreachablePeers.Remove(peer.WithoutGeneration);
+            _contactedPeers.Add(peer.WithoutGeneration);
         }
     }
 
@@ -123,12 +134,12 @@ internal sealed class BootstrapPolicy
     public void OnHandshake(Handshake handshake)
     {
         var peer = handshake.From.WithoutGeneration;
-        _unreachable.Remove(peer);
+        _unreachablePeers.Remove(peer);
         _readyPeers.Remove(peer);
 
         // A peer that has not read its log yet cannot say whether it remembers this member.
         var isUndecided = handshake.Configuration is null
-            ? handshake.IsDiscovering
+            ? handshake.IsDiscoveringCluster
             : handshake.LastSeenIncarnation is null;
         if (isUndecided || handshake.DiscoveredClusterId != Guid.Empty)
         {
@@ -145,20 +156,20 @@ internal sealed class BootstrapPolicy
     {
         if (isReachable)
         {
-            _unreachable.Remove(peer);
+            _unreachablePeers.Remove(peer);
             _readyPeers.Remove(peer);
             return;
         }
 
         // This attempt may have begun before the last handshake, when the peer was not running yet. Attempts do not
         // overlap, so the next one decides.
-        if (_contacted.Remove(peer))
+        if (_contactedPeers.Remove(peer))
         {
             return;
         }
 
-        _unreachable.Add(peer);
-        if (_namedIdentity is not null)
+        _unreachablePeers.Add(peer);
+        if (_namedClusterIdentity is not null)
         {
             _readyPeers.Remove(peer); // No member waits for it to create the cluster.
         }
@@ -166,17 +177,17 @@ internal sealed class BootstrapPolicy
 
     /// <summary>Returns the identity of this member in the new cluster, or null if it has to wait.</summary>
     /// <param name="isDiscovering">Whether this member's own discovery period is still running.</param>
-    public DirectoryIdentity? TryComplete(bool isDiscovering)
+    public DirectoryIdentity? TryCompleteBootstrap(bool isDiscovering)
     {
-        if (_namedIdentity is not null)
+        if (_namedClusterIdentity is not null)
         {
-            return TryCompleteNamed(_namedIdentity, isDiscovering);
+            return TryBootstrapNamedCluster(_namedClusterIdentity, isDiscovering);
         }
 
         if (
             isDiscovering
             || UnreadyMembers.Any()
-            || _emptyIdentity.Member.Value != _members.Min(member => member.Value)
+            || _emptyDirectoryIdentity.Member.Value != _members.Min(member => member.Value)
         )
         {
             return null;
@@ -184,9 +195,12 @@ internal sealed class BootstrapPolicy
 
         var directoryIds = _members.ToDictionary(
             member => member,
-            member => member == _emptyIdentity.Member ? _emptyIdentity.DirectoryId : _readyPeers[member].DirectoryId
+            member =>
+                member == _emptyDirectoryIdentity.Member
+                    ? _emptyDirectoryIdentity.DirectoryId
+                    : _readyPeers[member].DirectoryId
         );
-        return _emptyIdentity with
+        return _emptyDirectoryIdentity with
         {
             Configuration = ClusterConfiguration.CreateInitial(_newClusterId, directoryIds) with
             {
@@ -196,9 +210,10 @@ internal sealed class BootstrapPolicy
         };
     }
 
-    private static byte[] GetNamePrefix(Guid clusterId) => clusterId.ToByteArray(bigEndian: true)[..NamePrefixBytes];
+    private static byte[] GetClusterIdPrefix(Guid clusterId) =>
+        clusterId.ToByteArray(bigEndian: true)[..ClusterIdPrefixBytes];
 
-    private DirectoryIdentity? TryCompleteNamed(DirectoryIdentity namedIdentity, bool isDiscovering)
+    private DirectoryIdentity? TryBootstrapNamedCluster(DirectoryIdentity namedIdentity, bool isDiscovering)
     {
         var existing = _readyPeers
             .Values.Where(peer => peer.Configuration is not null)
@@ -207,7 +222,7 @@ internal sealed class BootstrapPolicy
             .ThenByDescending(peer => peer.Configuration!.Version)
             .FirstOrDefault();
         var hasQuorum = 2 * UnreadyMembers.Count() < _members.Count;
-        var mayStart = !isDiscovering && hasQuorum && UnreadyMembers.All(_unreachable.Contains);
+        var mayStart = !isDiscovering && hasQuorum && UnreadyMembers.All(_unreachablePeers.Contains);
         if (existing is not null)
         {
             // With a leader the bootstrap is over, and this member joins late.
@@ -221,7 +236,7 @@ internal sealed class BootstrapPolicy
         }
 
         var isLowest = !_readyPeers.Values.Any(peer =>
-            peer.MayBootstrap && peer.From.Value < _emptyIdentity.Member.Value
+            peer.MayBootstrap && peer.From.Value < _emptyDirectoryIdentity.Member.Value
         );
         return mayStart && isLowest ? namedIdentity : null;
     }

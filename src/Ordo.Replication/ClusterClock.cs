@@ -15,18 +15,18 @@ internal sealed class ClusterClock
     /// <summary>
     /// How long a new leader waits for everybody's word when all beliefs rest on wall clocks alone: a short election.
     /// </summary>
-    private static readonly TimeSpan ReportTimeout = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan TimeReportTimeout = TimeSpan.FromMilliseconds(300);
     private const long CheckpointIntervalMs = 1000;
 
     private readonly MemberId _self;
     private readonly bool _isNamedCluster;
-    private readonly Dictionary<MemberId, ClusterTimeReport> _reports = [];
+    private readonly Dictionary<MemberId, ClusterTimeReport> _timeReportsByMember = [];
     private ClusterTimeCheckpoint _checkpoint;
     private long _baseTimeMs;
     private Instant _baseInstant;
     private Instant _leaderSince = Instant.DistantFuture;
-    private bool _isConfirmed;
-    private bool _isSynchronized;
+    private bool _wasConfirmedByLeader;
+    private bool _isSynchronizedWithLeader;
     private bool _hasNewReport;
 
     /// <summary>Starts with what the member noted in its last life; the default when it noted nothing.</summary>
@@ -49,13 +49,13 @@ internal sealed class ClusterClock
     public void OnLeaderChanged()
     {
         QuorumTimeMs = 0;
-        _isSynchronized = false;
+        _isSynchronizedWithLeader = false;
         _leaderSince = Instant.DistantFuture;
-        _reports.Clear();
+        _timeReportsByMember.Clear();
     }
 
     public ClusterTimeReport CreateReport(StepTime time, bool isLeader) =>
-        isLeader ? new ClusterTimeReport(QuorumTimeMs, _isSynchronized) : CreateLocalReport(time);
+        isLeader ? new ClusterTimeReport(QuorumTimeMs, _isSynchronizedWithLeader) : CreateLocalReport(time);
 
     /// <summary>
     /// Takes what another member tells; the first word of a leader that has settled the age is taken over.
@@ -63,12 +63,12 @@ internal sealed class ClusterClock
     public void HandleReport(MemberId from, ClusterTimeReport report, bool isFromLeader, StepTime time)
     {
         _hasNewReport = true;
-        if (report.IsConfirmed || !_isSynchronized)
+        if (report.IsConfirmedByLeader || !_isSynchronizedWithLeader)
         {
-            _reports[from] = report;
+            _timeReportsByMember[from] = report;
         }
 
-        if (isFromLeader && !_isSynchronized && report.IsConfirmed)
+        if (isFromLeader && !_isSynchronizedWithLeader && report.IsConfirmedByLeader)
         {
             Synchronize(report.ClusterTimeMs, time);
         }
@@ -79,25 +79,25 @@ internal sealed class ClusterClock
     /// </summary>
     public void UpdateQuorumTime(long appliedTimeMs, VoterSet voters, StepTime time)
     {
-        if (_isSynchronized && !_hasNewReport && voters.Count > 1)
+        if (_isSynchronizedWithLeader && !_hasNewReport && voters.Count > 1)
         {
             return; // How far a majority is depends on what others say.
         }
 
         _hasNewReport = false;
         _leaderSince = Instant.Min(_leaderSince, time.Now);
-        _reports[_self] = CreateLocalReport(time);
+        _timeReportsByMember[_self] = CreateLocalReport(time);
         var reports = new ClusterTimeReport[voters.Count];
         var times = new long[voters.Count];
         for (var index = 0; index < reports.Length; index++)
         {
-            reports[index] = _reports.GetValueOrDefault(voters[index]);
+            reports[index] = _timeReportsByMember.GetValueOrDefault(voters[index]);
             times[index] = reports[index].ClusterTimeMs;
         }
 
         var quorumTimeMs = voters.ComputeQuorumIndex(times);
-        var isWaiting = time.Now - _leaderSince < ReportTimeout;
-        if (_isNamedCluster && !_isSynchronized && quorumTimeMs == 0 && (appliedTimeMs == 0 || !isWaiting))
+        var isWaiting = time.Now - _leaderSince < TimeReportTimeout;
+        if (_isNamedCluster && !_isSynchronizedWithLeader && quorumTimeMs == 0 && (appliedTimeMs == 0 || !isWaiting))
         {
             // New members have no word. Without any age nothing is there that could end; else things live longer by the
             // time since.
@@ -105,21 +105,21 @@ internal sealed class ClusterClock
         }
 
         if (
-            !_isSynchronized
+            !_isSynchronizedWithLeader
             && quorumTimeMs > 0
             && (
                 !isWaiting
-                || reports.Count(report => report.IsConfirmed) >= voters.QuorumSize
+                || reports.Count(report => report.IsConfirmedByLeader) >= voters.QuorumSize
                 || reports.All(report => report.ClusterTimeMs > 0)
             )
         )
         {
             quorumTimeMs = Math.Max(quorumTimeMs, appliedTimeMs);
             Synchronize(quorumTimeMs, time);
-            _reports.Clear(); // From now on only words count that rest on a leader's.
+            _timeReportsByMember.Clear(); // From now on only words count that rest on a leader's.
         }
 
-        QuorumTimeMs = _isSynchronized ? Math.Max(QuorumTimeMs, quorumTimeMs) : 0;
+        QuorumTimeMs = _isSynchronizedWithLeader ? Math.Max(QuorumTimeMs, quorumTimeMs) : 0;
     }
 
     /// <summary>
@@ -128,7 +128,7 @@ internal sealed class ClusterClock
     public ClusterTimeCheckpoint UpdateCheckpoint(StepTime time)
     {
         var clusterTimeMs = EstimateTimeMs(time);
-        if (_isConfirmed && clusterTimeMs - _checkpoint.ClusterTimeMs is < 0 or >= CheckpointIntervalMs)
+        if (_wasConfirmedByLeader && clusterTimeMs - _checkpoint.ClusterTimeMs is < 0 or >= CheckpointIntervalMs)
         {
             _checkpoint = new ClusterTimeCheckpoint(clusterTimeMs, time.UnixMs);
         }
@@ -138,15 +138,15 @@ internal sealed class ClusterClock
 
     private ClusterTimeReport CreateLocalReport(StepTime time) =>
         new(
-            _isNamedCluster && !_isConfirmed && _checkpoint.ClusterTimeMs == 0 ? 0 : EstimateTimeMs(time),
-            _isConfirmed
+            _isNamedCluster && !_wasConfirmedByLeader && _checkpoint.ClusterTimeMs == 0 ? 0 : EstimateTimeMs(time),
+            _wasConfirmedByLeader
         );
 
     private long EstimateTimeMs(StepTime time) =>
         _baseTimeMs + (long)(time.ClusterClockInstant - _baseInstant).TotalMilliseconds;
 
     private void Synchronize(long clusterTimeMs, StepTime time) =>
-        (_baseTimeMs, _baseInstant, _isSynchronized, _isConfirmed) = (
+        (_baseTimeMs, _baseInstant, _isSynchronizedWithLeader, _wasConfirmedByLeader) = (
             clusterTimeMs,
             time.ClusterClockInstant,
             true,
@@ -157,7 +157,7 @@ internal sealed class ClusterClock
 /// <summary>
 /// What a member says of the cluster's age, and whether a leader has confirmed it since the member started.
 /// </summary>
-public readonly record struct ClusterTimeReport(long ClusterTimeMs, bool IsConfirmed);
+public readonly record struct ClusterTimeReport(long ClusterTimeMs, bool IsConfirmedByLeader);
 
 /// <summary>The cluster's age, and what this member's wall clock showed at that moment.</summary>
 public readonly record struct ClusterTimeCheckpoint(long ClusterTimeMs, long UnixMs);

@@ -38,7 +38,7 @@ public sealed record ClusterConfiguration(
     internal const int NameBasedUuidVersion = 8; // The version of such an id (RFC 9562, §5.8).
 
     /// <summary>Whether a name stands for the cluster, so that members may come which nobody has seen before.</summary>
-    public bool IsNamed => ClusterId.Version == NameBasedUuidVersion;
+    public bool HasClusterName => ClusterId.Version == NameBasedUuidVersion;
 
     /// <summary>Who takes part in ordering.</summary>
     public Membership Membership =>
@@ -48,7 +48,8 @@ public sealed record ClusterConfiguration(
         );
 
     /// <summary>Whether something else orders than the members.</summary>
-    public bool HasExternalBackend => Membership.Voters is [var only] && only == BootstrapMachine.ExternalBackendId;
+    public bool HasExternalBackend =>
+        Membership.Voters is [var only] && only == BootstrapMachine.ExternalBackendMemberId;
 
     /// <summary>The seat with a number; null when there is none.</summary>
     public MemberEntry? this[int number] => Members.FirstOrDefault(entry => entry.Id.Value == number);

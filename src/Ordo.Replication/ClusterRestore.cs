@@ -44,7 +44,7 @@ public static class ClusterRestore
                     [
                         firstMember,
                         .. otherMembers.Select(other => new MemberId(other)),
-                        BootstrapMachine.ExternalBackendId,
+                        BootstrapMachine.ExternalBackendMemberId,
                     ],
                     new DirectoryIdentity(firstMember, newGuid(), Configuration: null)
                 )
@@ -61,7 +61,7 @@ public static class ClusterRestore
             var status = state.ReleaseFence(release);
             if (status != CommandStatus.Ok)
             {
-                throw new MemberInvariantException(DescribeRejection(release, status));
+                throw new MemberInvariantException(FormatFenceReleaseError(release, status));
             }
         }
 
@@ -73,16 +73,16 @@ public static class ClusterRestore
     /// <param name="changes">The changes, which are applied in order and under the usual rules.</param>
     /// <param name="now">The time of the revocations. Certificates from before it stay invalid.</param>
     /// <exception cref="MemberInvariantException">A change was rejected.</exception>
-    public static void ChangeUsers(OrdoState state, IEnumerable<SetAccessCommand> changes, DateTimeOffset now)
+    public static void ApplyUserChanges(OrdoState state, IEnumerable<SetAccessCommand> changes, DateTimeOffset now)
     {
         foreach (var change in changes)
         {
-            if (state.Level.Current < change.RequiredFeatureLevel)
+            if (state.ClusterFeatureLevel.Current < change.RequiredFeatureLevel)
             {
-                Apply(state, new RaiseFeatureLevelCommand(change.RequiredFeatureLevel), now);
+                ApplyCommand(state, new RaiseFeatureLevelCommand(change.RequiredFeatureLevel), now);
             }
 
-            var error = Apply(state, change, now) switch
+            var error = ApplyCommand(state, change, now) switch
             {
                 CommandStatus.Ok => null,
                 CommandStatus.NotFound => $"The backup has no user '{change.Name}'. Check the name.",
@@ -106,7 +106,7 @@ public static class ClusterRestore
     /// <param name="random">Random bits for the member's first incarnation.</param>
     /// <param name="predecessorId">The ID of the cluster that the state comes from, or an empty ID.</param>
     /// <returns>The identity of the directory, which the caller must save.</returns>
-    public static DirectoryIdentity WriteStorage(
+    public static DirectoryIdentity WriteDataDirectory(
         IDisk disk,
         MemberId firstMember,
         ClusterConfiguration configuration,
@@ -124,11 +124,11 @@ public static class ClusterRestore
                 state.CreateSnapshot().Write(writer.Write)
             );
         MemberStorage.Open(disk, identity, options, random).Dispose(); // Creates the log.
-        return CreateIdentity(firstMember, configuration, state, predecessorId);
+        return CreateDirectoryIdentity(firstMember, configuration, state, predecessorId);
     }
 
-    /// <summary>Returns the identity that <see cref="WriteStorage"/> returns for the same arguments.</summary>
-    public static DirectoryIdentity CreateIdentity(
+    /// <summary>Returns the identity that <see cref="WriteDataDirectory"/> returns for the same arguments.</summary>
+    public static DirectoryIdentity CreateDirectoryIdentity(
         MemberId firstMember,
         ClusterConfiguration configuration,
         OrdoState state,
@@ -144,16 +144,16 @@ public static class ClusterRestore
     }
 
     /// <summary>Applies a command outside any log. <see cref="InitializeState"/> later forgets the origin that it uses.</summary>
-    private static CommandStatus Apply(OrdoState state, Command command, DateTimeOffset now)
+    private static CommandStatus ApplyCommand(OrdoState state, Command command, DateTimeOffset now)
     {
         var member = new MemberId(1);
-        var origin = new Origin(member, state.GetLastApplied(member).Incarnation + 1, CommandNumber: 1);
+        var origin = new Origin(member, state.GetLastAppliedCommand(member).Incarnation + 1, CommandNumber: 1);
         var writer = new ByteWriter();
         CommandCodec.Encode(writer, origin, state.TimeMs, session: null, command, now.ToUnixTimeMilliseconds());
         return state.Apply(writer.WrittenSpan).Result.Status;
     }
 
-    private static string DescribeRejection(ReleaseFenceCommand release, CommandStatus status) =>
+    private static string FormatFenceReleaseError(ReleaseFenceCommand release, CommandStatus status) =>
         status switch
         {
             CommandStatus.NotFound =>

@@ -15,26 +15,28 @@ internal sealed class CommandAdmission
     private const string MalformedCommandMessage =
         "The leader cannot read this member's commands. See that all members run the same version, and restart this one.";
 
-    private readonly (ulong Incarnation, ulong Number)[] _lastAdmitted = new (ulong, ulong)[MemberId.MaxValue + 1];
-    private Term _openTerm;
+    private readonly (ulong Incarnation, ulong Number)[] _lastAdmittedByMember = new (ulong, ulong)[
+        MemberId.MaxValue + 1
+    ];
+    private Term _admittingTerm;
     private long _lastClusterTimeMs;
 
-    public bool IsOpen(Term term) => _openTerm == term && term > default(Term);
+    public bool IsAdmittingInTerm(Term term) => _admittingTerm == term && term > default(Term);
 
-    public void Open(Term term, OrdoState state)
+    public void StartAdmitting(Term term, OrdoState state)
     {
-        _openTerm = term;
+        _admittingTerm = term;
         _lastClusterTimeMs = state.TimeMs;
         for (var member = 1; member <= MemberId.MaxValue; member++)
         {
-            _lastAdmitted[member] = state.GetLastApplied(new MemberId(member));
+            _lastAdmittedByMember[member] = state.GetLastAppliedCommand(new MemberId(member));
         }
     }
 
     /// <summary>
     /// Puts commands into the log, with the cluster's age (PROMISES 4). Gives a refusal to send back, or null.
     /// </summary>
-    public ForwardRejected? Admit(
+    public ForwardRejected? AdmitCommands(
         RaftMachine raft,
         MemberId origin,
         ForwardedCommands forwarded,
@@ -42,24 +44,24 @@ internal sealed class CommandAdmission
         string? rejectionReason
     )
     {
-        ref var lastAdmitted = ref _lastAdmitted[origin.Value];
+        ref var lastAdmitted = ref _lastAdmittedByMember[origin.Value];
         if (forwarded.Incarnation < lastAdmitted.Incarnation)
         {
             return null; // Sent by an earlier life of that member.
         }
 
         var expected = forwarded.Incarnation == lastAdmitted.Incarnation ? lastAdmitted.Number + 1 : 1;
-        if (forwarded.FirstNumber > expected)
+        if (forwarded.FirstCommandNumber > expected)
         {
             return new ForwardRejected(forwarded.Incarnation, expected, HasMissingCommands: true, Reason: null);
         }
 
-        for (var offset = expected - forwarded.FirstNumber; offset < (ulong)forwarded.Commands.Count; offset++)
+        for (var offset = expected - forwarded.FirstCommandNumber; offset < (ulong)forwarded.Commands.Count; offset++)
         {
             var command = forwarded.Commands[(int)offset];
             if (
-                !CommandCodec.IsValidCommandFrom(
-                    new Origin(origin.WithoutGeneration, forwarded.Incarnation, forwarded.FirstNumber + offset),
+                !CommandCodec.IsValidCommandFromOrigin(
+                    new Origin(origin.WithoutGeneration, forwarded.Incarnation, forwarded.FirstCommandNumber + offset),
                     command.Span,
                     out var wakesWaiters
                 )
@@ -67,7 +69,7 @@ internal sealed class CommandAdmission
             {
                 return new ForwardRejected(
                     forwarded.Incarnation,
-                    forwarded.FirstNumber + offset,
+                    forwarded.FirstCommandNumber + offset,
                     HasMissingCommands: false,
                     MalformedCommandMessage
                 ); // It must never reach the log.
@@ -78,21 +80,21 @@ internal sealed class CommandAdmission
                 rejectionReason is not null
                 || !raft.TryPropose(
                     origin,
-                    hasTimeAdvanced ? CommandCodec.WithTime(command.Span, clusterTimeMs) : command,
+                    hasTimeAdvanced ? CommandCodec.CopyWithTimestamp(command.Span, clusterTimeMs) : command,
                     wakesWaiters
                 )
             )
             {
                 return new ForwardRejected(
                     forwarded.Incarnation,
-                    forwarded.FirstNumber + offset,
+                    forwarded.FirstCommandNumber + offset,
                     HasMissingCommands: false,
                     rejectionReason
                 );
             }
 
             _lastClusterTimeMs = hasTimeAdvanced ? clusterTimeMs : _lastClusterTimeMs;
-            lastAdmitted = (forwarded.Incarnation, forwarded.FirstNumber + offset);
+            lastAdmitted = (forwarded.Incarnation, forwarded.FirstCommandNumber + offset);
         }
 
         return null;

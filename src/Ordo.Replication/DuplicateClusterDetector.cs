@@ -6,8 +6,12 @@ namespace Ordo.Replication;
 /// an older history, so it has the time of the last command in its backup instead.
 /// </param>
 /// <param name="IsBootstrapped">True if the cluster started empty, false if it was restored or runs on etcd.</param>
-/// <param name="PredecessorId">The ID of the cluster whose backup was restored, or an empty ID.</param>
-public readonly record struct ClusterOrigin(long CreatedAtUnixMs, bool IsBootstrapped, Guid PredecessorId = default)
+/// <param name="RestoredFromClusterId">The ID of the cluster whose backup was restored, or an empty ID.</param>
+public readonly record struct ClusterOrigin(
+    long CreatedAtUnixMs,
+    bool IsBootstrapped,
+    Guid RestoredFromClusterId = default
+)
 {
     /// <summary>A bootstrapped cluster before its first start.</summary>
     public static ClusterOrigin Bootstrapped => new(CreatedAtUnixMs: 0, IsBootstrapped: true);
@@ -33,17 +37,17 @@ public readonly record struct LocalStatus(
 /// recently bootstrapped. The older cluster must list this member's address or have the same name. It must also have a
 /// leader, or show as many members as this cluster needs for a quorum. For a cluster of one, that is a single member.
 /// </remarks>
-/// <param name="nameHash">This member's <see cref="Handshake.NameHash"/>.</param>
+/// <param name="nameHash">This member's <see cref="Handshake.ClusterNameHash"/>.</param>
 internal sealed class DuplicateClusterDetector(Guid nameHash)
 {
     /// <summary>The number of older clusters whose members are counted at the same time.</summary>
-    private const int MaxClusters = 64;
+    private const int MaxTrackedClusters = 64;
 
     /// <summary>
     /// After this time a cluster counts as established, and no other cluster can stop it. Without a limit, a reused IP
     /// address could stop a cluster that has served for years.
     /// </summary>
-    private static readonly TimeSpan EstablishedAfter = TimeSpan.FromHours(24);
+    private static readonly TimeSpan MaxDuplicateClusterAge = TimeSpan.FromHours(24);
 
     private readonly Dictionary<Guid, HashSet<int>> _foreignMembersByCluster = [];
 
@@ -55,7 +59,7 @@ internal sealed class DuplicateClusterDetector(Guid nameHash)
     {
         // A member dials only the addresses that its cluster lists, but it responds to anyone. A response may thus come
         // from an unrelated cluster behind a reused IP address or a mistyped port.
-        var hasSameName = nameHash != Guid.Empty && handshake.NameHash == nameHash;
+        var hasSameName = nameHash != Guid.Empty && handshake.ClusterNameHash == nameHash;
         if (handshake.IsResponse && !hasSameName)
         {
             return false;
@@ -63,13 +67,13 @@ internal sealed class DuplicateClusterDetector(Guid nameHash)
 
         // The predecessor of a restored cluster is the older of the two, whatever the clocks say.
         var configuration = identity.Configuration!;
-        if (handshake.Origin.PredecessorId == configuration.ClusterId)
+        if (handshake.Origin.RestoredFromClusterId == configuration.ClusterId)
         {
             return false;
         }
 
         var clusterAgeMs = status.UnixMs - identity.Origin.CreatedAtUnixMs;
-        var isRecent = identity.Origin.IsBootstrapped && clusterAgeMs < EstablishedAfter.TotalMilliseconds;
+        var isRecent = identity.Origin.IsBootstrapped && clusterAgeMs < MaxDuplicateClusterAge.TotalMilliseconds;
         var isPeerOlder =
             handshake.Origin.CreatedAtUnixMs > 0 && handshake.Origin.CreatedAtUnixMs < identity.Origin.CreatedAtUnixMs;
 
@@ -91,14 +95,14 @@ internal sealed class DuplicateClusterDetector(Guid nameHash)
             // Only a named cluster starts without having seen all of its members. Any other member's address held an
             // empty directory at the bootstrap, so the peer's directory was put there afterwards.
             var isUnseen =
-                configuration.IsNamed
+                configuration.HasClusterName
                 && entry.Id.Generation == 0
                 && status.Metadata?.GetPeerIncarnation(entry.Id) is { Incarnation: 0 };
 
             // The peer may have created a named cluster that never had a quorum, and so issued nothing. If it had one,
             // that quorum overlaps ours: the peer remembers one of our members, which then stops the others.
             var mayHaveServed =
-                handshake.Configuration is not { IsNamed: true, Version: 0 }
+                handshake.Configuration is not { HasClusterName: true, Version: 0 }
                 || handshake.LastSeenIncarnation is { Incarnation: > 0 };
             return isUnseen && mayHaveServed;
         }
@@ -112,7 +116,7 @@ internal sealed class DuplicateClusterDetector(Guid nameHash)
         var clusterId = handshake.Configuration!.ClusterId;
         if (!_foreignMembersByCluster.TryGetValue(clusterId, out var foreignMembers))
         {
-            if (_foreignMembersByCluster.Count == MaxClusters)
+            if (_foreignMembersByCluster.Count == MaxTrackedClusters)
             {
                 _foreignMembersByCluster.Clear(); // Running members dial again, and are then counted again.
             }

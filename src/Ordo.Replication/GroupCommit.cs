@@ -21,7 +21,7 @@ internal sealed class GroupCommit
     private TimeSpan _backoff = MinBackoff;
     private Instant _backoffUntil = Instant.DistantFuture;
     private bool _isBackingOff;
-    private long _peakCommands;
+    private long _peakConcurrentCommands;
     private long _estimatedCallers;
     private long _targetBatchSize;
     private int _consecutiveFullBatches;
@@ -42,7 +42,7 @@ internal sealed class GroupCommit
     /// <summary>Whether the commands that wait go on waiting. When not, they all go to the log in this turn.</summary>
     public bool ShouldWait(Instant now, long inFlight, long waiting)
     {
-        TrackCommit(now, inFlight);
+        TrackCommitLatency(now, inFlight);
         TrackConcurrency(now, inFlight + waiting);
         if (waiting == 0 || _isBackingOff)
         {
@@ -51,7 +51,7 @@ internal sealed class GroupCommit
 
         if (inFlight == 0 && waiting * 8 >= _targetBatchSize * 7)
         {
-            OnBatchFilled(isFull: _peakCommands <= _targetBatchSize);
+            OnBatchFilled(isFull: _peakConcurrentCommands <= _targetBatchSize);
             return ReleaseBatch(now, inFlight);
         }
 
@@ -62,7 +62,7 @@ internal sealed class GroupCommit
             Deadline = Instant.Min(Deadline, Instant.Max(_committedAt, _waitingSince) + (2 * _commitLatency)); // The last group has landed: twice its flight.
         }
 
-        if (now < Deadline && _peakCommands <= 2 * _estimatedCallers)
+        if (now < Deadline && _peakConcurrentCommands <= 2 * _estimatedCallers)
         {
             return true;
         }
@@ -76,7 +76,7 @@ internal sealed class GroupCommit
     /// <summary>A group came back; the next one may be as large as this one became.</summary>
     private void OnBatchFilled(bool isFull)
     {
-        (_targetBatchSize, _peakCommands) = (_peakCommands, 0);
+        (_targetBatchSize, _peakConcurrentCommands) = (_peakConcurrentCommands, 0);
         _consecutiveFullBatches = isFull ? _consecutiveFullBatches + 1 : 0;
         if (_consecutiveFullBatches == FullBatchesToReduceBackoff)
         {
@@ -86,7 +86,7 @@ internal sealed class GroupCommit
     }
 
     /// <summary>Notes when the last group has landed, and how long it was under way if it was alone.</summary>
-    private void TrackCommit(Instant now, long inFlight)
+    private void TrackCommitLatency(Instant now, long inFlight)
     {
         if (_isBatchInFlight && inFlight == 0)
         {
@@ -101,24 +101,29 @@ internal sealed class GroupCommit
     /// </summary>
     private void TrackConcurrency(Instant now, long commands)
     {
-        _peakCommands =
-            _isBackingOff && now < _backoffUntil + -MinBackoff ? commands : Math.Max(_peakCommands, commands);
+        _peakConcurrentCommands =
+            _isBackingOff && now < _backoffUntil + -MinBackoff ? commands : Math.Max(_peakConcurrentCommands, commands);
         if (!_isBackingOff || now < _backoffUntil)
         {
             return;
         }
 
-        if (_peakCommands < MinCallersToBatch)
+        if (_peakConcurrentCommands < MinCallersToBatch)
         {
             StartBackoff(now, MinBackoff);
             return;
         }
 
-        (_isBackingOff, _estimatedCallers, _targetBatchSize, _peakCommands) = (false, _peakCommands, _peakCommands, 0);
+        (_isBackingOff, _estimatedCallers, _targetBatchSize, _peakConcurrentCommands) = (
+            false,
+            _peakConcurrentCommands,
+            _peakConcurrentCommands,
+            0
+        );
     }
 
     private void StartBackoff(Instant now, TimeSpan duration) =>
-        (_isBackingOff, _backoffUntil, _peakCommands) = (true, now + duration, 0);
+        (_isBackingOff, _backoffUntil, _peakConcurrentCommands) = (true, now + duration, 0);
 
     private bool ReleaseBatch(Instant now, long inFlight)
     {

@@ -20,7 +20,7 @@ internal sealed class IncomingSnapshot(SnapshotWriter writer) : IDisposable
     public OrdoState? WritePart(SnapshotPart part)
     {
         writer.Write(part.Bytes.Span);
-        _loader.Append(part.Bytes.Span);
+        _loader.AppendChunk(part.Bytes.Span);
         if (!part.IsLast)
         {
             return null;

@@ -26,8 +26,8 @@ public sealed record LocalMemberInfo
     public required LogIndex CommitIndex { get; init; }
     public required LogIndex AppliedIndex { get; init; }
 
-    public required ulong Position { get; init; }
-    public required StateHash Hash { get; init; }
+    public required ulong StateMachinePosition { get; init; }
+    public required StateHash StateHash { get; init; }
 
     public required int PendingCommandCount { get; init; }
     public required int SequenceCount { get; init; }

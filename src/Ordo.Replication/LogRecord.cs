@@ -50,11 +50,11 @@ public sealed record LogRecord(PersistBatch Batch, ulong Incarnation, MemberMeta
         var term = EntryCodec.ReadTerm(ref reader);
         var vote = new MemberId(reader.ReadByte());
         var incarnation = reader.ReadVarUInt64();
-        var prevLogIndex = EntryCodec.ReadIndex(ref reader);
+        var prevLogIndex = EntryCodec.ReadLogIndex(ref reader);
         var prevLogTerm = EntryCodec.ReadTerm(ref reader);
         var entries = EntryCodec.Read(ref reader, bytes, prevLogIndex);
         var metadata = reader.IsFullyConsumed ? MemberMetadata.Empty : MemberMetadata.Read(ref reader); // Records of earlier versions end here.
-        var commitIndex = reader.IsFullyConsumed ? default : EntryCodec.ReadIndex(ref reader);
+        var commitIndex = reader.IsFullyConsumed ? default : EntryCodec.ReadLogIndex(ref reader);
         vote = reader.IsFullyConsumed
             ? vote
             : new MemberId(vote.Value, reader.ReadBoundedInt32(IncarnationRecord.MaxGeneration));

@@ -11,7 +11,7 @@ internal sealed class LogReplay
     private LogIndex _baseIndex;
     private Term _baseTerm;
     private Term _term;
-    private MemberId _vote;
+    private MemberId _votedFor;
     private LogIndex _commitIndex;
     private ulong _incarnation;
     private MemberMetadata _metadata = MemberMetadata.Empty;
@@ -23,10 +23,10 @@ internal sealed class LogReplay
         : index == _baseIndex ? _baseTerm
         : _entries[(int)(index - _baseIndex) - 1].Term;
 
-    public void Add(LogRecord record)
+    public void AddRecord(LogRecord record)
     {
         var batch = record.Batch;
-        (_term, _vote, _incarnation, _metadata) = (batch.Term, batch.VotedFor, record.Incarnation, record.Metadata);
+        (_term, _votedFor, _incarnation, _metadata) = (batch.Term, batch.VotedFor, record.Incarnation, record.Metadata);
         _commitIndex = LogIndex.Max(_commitIndex, batch.CommitIndex);
         if (GetTerm(batch.PrevLogIndex) != batch.PrevLogTerm)
         {
@@ -44,7 +44,7 @@ internal sealed class LogReplay
     /// Joins the log and the newest snapshot; <paramref name="random"/> goes into the boot number (PROMISES 9).
     /// </summary>
     /// <param name="baseIncarnation">The boot number is higher than this one, too.</param>
-    public RecoveredState Finish(
+    public RecoveredState BuildRecoveredState(
         SnapshotPart? snapshot,
         OrdoState state,
         MemberId member,
@@ -68,7 +68,7 @@ internal sealed class LogReplay
             firstRecord
         );
         return new RecoveredState(
-            new RaftRecoveredState(_term, _vote, index, term, GetEntriesAfter(index, term), _commitIndex),
+            new RaftRecoveredState(_term, _votedFor, index, term, GetEntriesAfter(index, term), _commitIndex),
             state,
             incarnation,
             _metadata

@@ -3,10 +3,10 @@ using Ordo.Raft;
 namespace Ordo.Replication;
 
 /// <summary>Something to be done to a member's log.</summary>
-/// <param name="ReleaseUpTo">
+/// <param name="ReleaseSegmentsUpTo">
 /// The last entry of a durable snapshot, up to which segments may go; 0 when there is none.
 /// </param>
-public readonly record struct LogJob(LogRecord? Record, LogIndex ReleaseUpTo);
+public readonly record struct LogJob(LogRecord? Record, LogIndex ReleaseSegmentsUpTo);
 
 /// <summary>What the owner of <see cref="LogWorker"/> does next.</summary>
 public enum LogWorkerAction
@@ -26,15 +26,15 @@ public enum LogWorkerAction
 public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
 {
     private static readonly TimeSpan FreeSpacePollInterval = TimeSpan.FromMilliseconds(250); // How often a full disk is looked at again.
-    private static readonly TimeSpan IdleSealDelay = TimeSpan.FromSeconds(1); // How long the log is idle before its newest record is sealed.
+    private static readonly TimeSpan TailMarkerIdleDelay = TimeSpan.FromSeconds(1); // How long the log is idle before its newest record is sealed.
 
     private LogRecord? _pendingRecord;
-    private bool _isWritten;
-    private LogIndex _releaseUpTo;
-    private bool _isReleasePending;
+    private bool _isPendingRecordWritten;
+    private LogIndex _releaseSegmentsUpTo;
+    private bool _isSegmentReleasePending;
     private bool _reportedDiskFull;
     private bool _wasIdle;
-    private bool _isSealed;
+    private bool _hasTailMarker;
 
     /// <summary>
     /// How long to rest when a step says so; <see cref="Timeout.InfiniteTimeSpan"/>: until a job comes.
@@ -42,13 +42,13 @@ public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
     public TimeSpan WaitTime { get; private set; } = FreeSpacePollInterval;
 
     /// <summary>Whether a record waits for room on the disk.</summary>
-    public bool IsBlocked { get; private set; }
+    public bool IsWaitingForDiskSpace { get; private set; }
 
     public void AddJob(in LogJob job)
     {
         _wasIdle = false;
-        _releaseUpTo = LogIndex.Max(_releaseUpTo, job.ReleaseUpTo);
-        _isReleasePending |= job.Record is null;
+        _releaseSegmentsUpTo = LogIndex.Max(_releaseSegmentsUpTo, job.ReleaseSegmentsUpTo);
+        _isSegmentReleasePending |= job.Record is null;
         if (job.Record is { } record)
         {
             _pendingRecord = _pendingRecord is null
@@ -60,16 +60,16 @@ public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
     /// <summary>Does the most urgent piece of work, and says what comes next.</summary>
     public LogWorkerAction Step()
     {
-        if (_isReleasePending && !_isWritten)
+        if (_isSegmentReleasePending && !_isPendingRecordWritten)
         {
-            storage.ReleaseUpTo(_releaseUpTo); // First of all: it may be the room that a record waits for.
-            _isReleasePending = _isSealed = false;
+            storage.ReleaseSegmentsUpTo(_releaseSegmentsUpTo); // First of all: it may be the room that a record waits for.
+            _isSegmentReleasePending = _hasTailMarker = false;
             return LogWorkerAction.Continue;
         }
 
         if (_pendingRecord is { } record)
         {
-            return _isWritten ? LogWorkerAction.Flush : Write(record);
+            return _isPendingRecordWritten ? LogWorkerAction.Flush : WriteRecord(record);
         }
 
         if (!storage.PreallocateSpareSegment())
@@ -78,7 +78,7 @@ public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
         }
 
         ReportFreeSpace();
-        return WaitOrSeal();
+        return WaitOrAppendTailMarker();
     }
 
     /// <summary>Makes the record that was written durable, reports it and gives it back.</summary>
@@ -86,9 +86,9 @@ public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
     {
         storage.Flush();
         var flushed = _pendingRecord!;
-        (_pendingRecord, _isWritten) = (null, false);
+        (_pendingRecord, _isPendingRecordWritten) = (null, false);
         _reportedDiskFull = !storage.HasFreeSpace;
-        report(new PersistedInput(flushed.Batch.PersistId, storage.FlushedRecord, storage.HasFreeSpace));
+        report(new PersistedInput(flushed.Batch.PersistId, storage.FlushedRecordNumber, storage.HasFreeSpace));
         return flushed;
     }
 
@@ -98,7 +98,9 @@ public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
     public void Drain()
     {
         while (
-            (_pendingRecord is not null || _isReleasePending) && Step() is var action && action != LogWorkerAction.Wait
+            (_pendingRecord is not null || _isSegmentReleasePending)
+            && Step() is var action
+            && action != LogWorkerAction.Wait
         )
         {
             if (action == LogWorkerAction.Flush)
@@ -107,37 +109,37 @@ public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
             }
         }
 
-        storage.Seal();
+        storage.AppendTailMarker();
     }
 
-    private LogWorkerAction Write(LogRecord record)
+    private LogWorkerAction WriteRecord(LogRecord record)
     {
-        IsBlocked = !storage.TryWrite(record);
-        if (IsBlocked)
+        IsWaitingForDiskSpace = !storage.TryWriteRecord(record);
+        if (IsWaitingForDiskSpace)
         {
             ReportFreeSpace();
             WaitTime = FreeSpacePollInterval;
             return LogWorkerAction.Wait;
         }
 
-        _isWritten = true;
-        _isSealed = false;
+        _isPendingRecordWritten = true;
+        _hasTailMarker = false;
         return LogWorkerAction.Flush;
     }
 
-    private LogWorkerAction WaitOrSeal()
+    private LogWorkerAction WaitOrAppendTailMarker()
     {
-        if (_wasIdle && !_isSealed)
+        if (_wasIdle && !_hasTailMarker)
         {
-            storage.Seal();
-            _isSealed = true;
+            storage.AppendTailMarker();
+            _hasTailMarker = true;
         }
 
         _wasIdle = true;
         WaitTime =
             !storage.HasFreeSpace ? FreeSpacePollInterval
-            : _isSealed ? Timeout.InfiniteTimeSpan
-            : IdleSealDelay;
+            : _hasTailMarker ? Timeout.InfiniteTimeSpan
+            : TailMarkerIdleDelay;
         return LogWorkerAction.Wait;
     }
 

@@ -20,7 +20,7 @@ public sealed class Member
     private readonly MemberOptions _options;
     private readonly ReplicatedLog _log;
     private readonly StateHashChecker _hashChecker;
-    private readonly MembershipManager _membership;
+    private readonly MembershipManager _membershipManager;
     private readonly QuotaProposer _quotaProposer;
     private readonly bool _hasExternalBackend;
     private readonly MemberEffects _effects = new();
@@ -29,12 +29,12 @@ public sealed class Member
     );
 
     private RaftEffects? _raftEffects;
-    private StepTime _time;
+    private StepTime _stepTime;
     private Term _appliedTerm;
     private long _bytesSinceSnapshot;
     private int _proposedFeatureLevel;
     private bool _isSavingSnapshot;
-    private LogIndex? _corruptUpTo; // What is damaged on the disk holds no entry behind this one.
+    private LogIndex? _corruptUpToIndex; // What is damaged on the disk holds no entry behind this one.
     private int _snapshotFeatureLevel; // The feature level that the newest snapshot, or the one under way, has.
     private long _issuedIdCount;
     private long _publishedMessageCount;
@@ -48,16 +48,20 @@ public sealed class Member
     public Member(MemberOptions options, RecoveredState recovered, ulong seed, StepTime start)
     {
         _options = options;
-        _time = start;
+        _stepTime = start;
         Metadata = recovered.Metadata;
-        _membership = new MembershipManager(options.Raft.Self, GetConfiguration(recovered.State), options.IsSecure);
-        _quotaProposer = new QuotaProposer(options.Capacity);
+        _membershipManager = new MembershipManager(
+            options.Raft.Self,
+            ReadClusterConfiguration(recovered.State),
+            options.IsSecure
+        );
+        _quotaProposer = new QuotaProposer(options.QuotaCapacity);
         _hasExternalBackend = Configuration.HasExternalBackend;
-        _hashChecker = new StateHashChecker { MemberCount = ComparedMemberCount };
+        _hashChecker = new StateHashChecker { MemberCount = HashCheckMemberCount };
         Incarnation = recovered.IncarnationRecord.Incarnation;
-        FlushedRecord = recovered.IncarnationRecord.RecordNumber;
+        FlushedRecordNumber = recovered.IncarnationRecord.RecordNumber;
         State = recovered.State;
-        _snapshotFeatureLevel = State.Level.Current;
+        _snapshotFeatureLevel = State.ClusterFeatureLevel.Current;
         options = _hasExternalBackend
             ? options with
             {
@@ -87,11 +91,11 @@ public sealed class Member
     /// <summary>What the next record of the log says beside the order's own.</summary>
     public MemberMetadata Metadata { get; private set; }
 
-    public ulong FlushedRecord { get; private set; }
+    public ulong FlushedRecordNumber { get; private set; }
     public LogIndex AppliedIndex { get; private set; }
 
     /// <summary>Who belongs to the cluster, as far as ordered and applied here.</summary>
-    public ClusterConfiguration Configuration => _membership.Configuration;
+    public ClusterConfiguration Configuration => _membershipManager.Configuration;
 
     /// <summary>What is ordered. Only the thread that calls <see cref="Step"/> may touch it.</summary>
     public OrdoState State { get; private set; }
@@ -111,12 +115,12 @@ public sealed class Member
 
         if (_hasExternalBackend)
         {
-            Raft.Compact(AppliedIndex, retainEntries: 0, retainBytes: 0); // It sends entries to nobody, and the collector would carry them along.
+            Raft.CompactLog(AppliedIndex, retainEntries: 0, retainBytes: 0); // It sends entries to nobody, and the collector would carry them along.
         }
 
         _effects.Clear();
         ProcessedInputCount = 0;
-        _time = time;
+        _stepTime = time;
         _log.BeginStep(time);
         ProposeQuotas(); // Before the inputs, so that the quotas already apply to the first client command.
         foreach (var input in inputs)
@@ -129,7 +133,7 @@ public sealed class Member
         if (_leaderChanges != _log.LeaderChanges)
         {
             _leaderChanges = _log.LeaderChanges;
-            _membership.OnLeaderChanged(_effects);
+            _membershipManager.OnLeaderChanged(_effects);
         }
 
         SendStatusToPeers();
@@ -148,7 +152,7 @@ public sealed class Member
         _raftEffects = null;
         _proposedFeatureLevel = _log.IsDiskStalled ? 0 : _proposedFeatureLevel; // It is given up with all other commands.
         var next = _log.EndStep(_effects);
-        _nextStatusAt = _log.HasStatusUpdate ? Now : _nextStatusAt;
+        _nextStatusAt = _log.ShouldSendStatus ? Now : _nextStatusAt;
         _effects.NextStepAt = Instant.Min(next, _nextStatusAt);
     }
 
@@ -169,8 +173,8 @@ public sealed class Member
             _effects.Clear();
         }
 
-        _membership.OnLeaderChanged(_effects);
-        _log.FailAll(_effects);
+        _membershipManager.OnLeaderChanged(_effects);
+        _log.FailPendingRequests(_effects);
         return _effects;
     }
 
@@ -185,12 +189,12 @@ public sealed class Member
             FlushedIndex = Raft.FlushedIndex,
             CommitIndex = Raft.CommitIndex,
             AppliedIndex = AppliedIndex,
-            Position = State.Position,
-            Hash = State.Hash,
+            StateMachinePosition = State.Position,
+            StateHash = State.Hash,
             PendingCommandCount = _log.PendingCommandCount,
             SequenceCount = State.Sequences.Count,
             IdempotencyKeyCount = State.IdempotencyKeyCount,
-            RegisteredNumberCount = State.Registers.NumberCount,
+            RegisteredNumberCount = State.Registers.RetainedNumberCount,
             IssuedIdCount = _issuedIdCount,
             TopicCount = State.Topics.Count,
             TopicBytes = State.Topics.Bytes,
@@ -217,7 +221,7 @@ public sealed class Member
             _log.PendingCommandCount,
             State.Sequences.Count,
             State.IdempotencyKeyCount,
-            State.Registers.NumberCount,
+            State.Registers.RetainedNumberCount,
             State.Topics.Count,
             State.Topics.Bytes,
             _issuedIdCount,
@@ -226,9 +230,9 @@ public sealed class Member
             State.Quotas.MaxFractionUsed
         );
 
-    private Instant Now => _time.Now;
+    private Instant Now => _stepTime.Now;
 
-    private int ComparedMemberCount =>
+    private int HashCheckMemberCount =>
         _hasExternalBackend ? Configuration.Members.Count - 1 : Configuration.Membership.Voters.Count;
 
     private void HandleInput(MemberInput input)
@@ -245,11 +249,11 @@ public sealed class Member
                 HandlePeerStatus(peer.From, status);
                 break;
             case PeerMessageInput peer:
-                _log.Receive(peer.From, peer.Message);
+                _log.ReceivePeerMessage(peer.From, peer.Message);
                 break;
             case PersistedInput persisted:
                 _log.OnPersisted(persisted);
-                FlushedRecord = persisted.RecordNumber;
+                FlushedRecordNumber = persisted.RecordNumber;
                 break;
             case PeerConnectedInput connection:
                 _log.OnPeerConnected(connection.Peer);
@@ -258,11 +262,11 @@ public sealed class Member
             case PeerDisconnectedInput connection:
                 _log.OnPeerDisconnected(connection.Peer);
                 _hashChecker.RemovePeer(connection.Peer);
-                _membership.OnPeerDisconnected(connection.Peer);
+                _membershipManager.OnPeerDisconnected(connection.Peer);
                 break;
             case HandshakeInput received:
-                _membership.OnHandshake(received.Handshake, Now);
-                _membership.ProposeAutomaticChange(_log, State.Level.Current, Now);
+                _membershipManager.OnHandshake(received.Handshake, Now);
+                _membershipManager.ProposeAutomaticChange(_log, State.ClusterFeatureLevel.Current, Now);
                 break;
             case MembershipChangeInput change
                 when _log.IsReadyLeader && !State.Access.IsAllowed(change.Principal, Permission.Admin, ""):
@@ -270,7 +274,7 @@ public sealed class Member
                 _effects.CommandFailures.Add((change.Callback, new Failure(FailureKind.Rejected, NotAdminMessage)));
                 break;
             case MembershipChangeInput change:
-                _membership.HandleChangeRequest(change, _log, State.Level.Current, Now, _effects);
+                _membershipManager.HandleChangeRequest(change, _log, State.ClusterFeatureLevel.Current, Now, _effects);
                 break;
             case PeerRolledBackInput rolledBack:
                 Metadata = Configuration.FindMember(rolledBack.Peer) is null
@@ -284,7 +288,7 @@ public sealed class Member
                 HandleSnapshotSaved(saved);
                 break;
             case CorruptionInput or SnapshotDueInput:
-                _corruptUpTo = Raft.LastIndex;
+                _corruptUpToIndex = Raft.LastIndex;
                 break;
             case SnapshotOpenedInput opened:
                 Raft.OnSnapshotOpened(opened.Snapshot);
@@ -321,9 +325,9 @@ public sealed class Member
             && State.Sessions.PrecheckRequest(session) is not CommandStatus.None and var status
         )
         {
-            _effects.Results.Add((submit.Callback, CommandResult.FromStatus(status)));
+            _effects.CommandResults.Add((submit.Callback, CommandResult.FromStatus(status)));
         }
-        else if ((EnsureFeatureLevel(submit.Command.RequiredFeatureLevel) ?? _log.Submit(submit)) is { } failure)
+        else if ((EnsureFeatureLevel(submit.Command.RequiredFeatureLevel) ?? _log.SubmitCommand(submit)) is { } failure)
         {
             _effects.CommandFailures.Add((submit.Callback, failure));
         }
@@ -331,17 +335,17 @@ public sealed class Member
 
     private void ProposeQuotas()
     {
-        var smallest = Now >= _nextStatusAt && IsCaughtUp ? GetSmallestCapacity() : null;
+        var smallest = Now >= _nextStatusAt && IsCaughtUp ? GetSmallestQuotaCapacity() : null;
         if (
             _log.GetUnavailableReason() is not null
-            || _quotaProposer.GetNextCommand(State.Quotas.Current, smallest) is not { } command
+            || _quotaProposer.GetNextCommand(State.Quotas.CurrentQuotas, smallest) is not { } command
         )
         {
             return;
         }
 
         if (
-            _log.Submit(
+            _log.SubmitCommand(
                 new SubmitInput(_quotaProposer, command, Session: null, Instant.DistantFuture, Principal.System)
             ) is
             { } failure
@@ -352,16 +356,16 @@ public sealed class Member
     }
 
     /// <summary>Returns the smallest capacity among the members, or null until all have reported theirs.</summary>
-    private Quotas? GetSmallestCapacity()
+    private Quotas? GetSmallestQuotaCapacity()
     {
-        var smallest = _options.Capacity;
+        var smallest = _options.QuotaCapacity;
         foreach (var entry in Configuration.Members)
         {
             if (_peerStatuses.TryGetValue(entry.Id, out var peer))
             {
-                smallest = Quotas.Min(smallest, peer.Status.Capacity);
+                smallest = Quotas.Min(smallest, peer.Status.QuotaCapacity);
             }
-            else if (entry.Id != _options.Raft.Self && entry.Id != BootstrapMachine.ExternalBackendId)
+            else if (entry.Id != _options.Raft.Self && entry.Id != BootstrapMachine.ExternalBackendMemberId)
             {
                 return null;
             }
@@ -374,7 +378,7 @@ public sealed class Member
     {
         if (read.IsLocal)
         {
-            _effects.Reads.Add(read.Callback);
+            _effects.ReadsToRun.Add(read.Callback);
         }
         else if (_log.EnqueueRead(read) is { } failure)
         {
@@ -385,17 +389,17 @@ public sealed class Member
     private void HandlePeerStatus(MemberId from, MemberStatus status)
     {
         _log.HandlePeerStatus(from, status);
-        Metadata = Metadata.WithPeerIncarnation(from, status.LastFlushed);
+        Metadata = Metadata.WithPeerIncarnation(from, status.LastFlushedRecord);
         if (Configuration.FindMember(from) is not { } entry)
         {
             return; // It was removed, or comes with an entry that is not applied yet.
         }
 
         _peerStatuses[from] = (status, Now);
-        _membership.RecordActivity(from, Now);
+        _membershipManager.RecordActivity(from, Now);
         if (entry.IsVoter || _hasExternalBackend)
         {
-            _hashChecker.HandlePeerHash(from, status.AppliedIndex, status.Hash, AppliedIndex, State);
+            _hashChecker.HandlePeerHash(from, status.AppliedIndex, status.StateHash, AppliedIndex, State);
         }
     }
 
@@ -403,7 +407,7 @@ public sealed class Member
     {
         foreach (var entry in raftEffects.CommittedEntries)
         {
-            Apply(entry);
+            ApplyEntry(entry);
         }
 
         _log.CompleteReads(raftEffects, AppliedIndex, _effects);
@@ -414,7 +418,7 @@ public sealed class Member
         SaveSnapshotIfDue();
     }
 
-    private void Apply(RaftEntry entry)
+    private void ApplyEntry(RaftEntry entry)
     {
         AppliedIndex = entry.Index;
         _appliedTerm = entry.Term;
@@ -428,8 +432,8 @@ public sealed class Member
 
         if (entry.Kind == EntryKind.ConfigurationChange)
         {
-            State.ApplyConfiguration(entry.Command.Span);
-            UpdateConfiguration();
+            State.ApplyClusterConfiguration(entry.Command.Span);
+            UpdateClusterConfiguration();
             _hashChecker.OnApplied(AppliedIndex, State);
             return;
         }
@@ -448,16 +452,16 @@ public sealed class Member
     }
 
     /// <summary>The state says who belongs to the cluster now.</summary>
-    private void UpdateConfiguration()
+    private void UpdateClusterConfiguration()
     {
-        var configuration = GetConfiguration(State);
+        var configuration = ReadClusterConfiguration(State);
         if (configuration.Version <= Configuration.Version)
         {
             return;
         }
 
-        _membership.OnConfigurationApplied(configuration, _effects);
-        _hashChecker.MemberCount = ComparedMemberCount;
+        _membershipManager.OnConfigurationApplied(configuration, _effects);
+        _hashChecker.MemberCount = HashCheckMemberCount;
         foreach (
             var removed in _peerStatuses
                 .Keys.Where(member => configuration.Members.All(entry => entry.Id != member))
@@ -469,10 +473,10 @@ public sealed class Member
         }
     }
 
-    private ClusterConfiguration GetConfiguration(OrdoState state) =>
-        state.EncodedConfiguration.IsEmpty
+    private ClusterConfiguration ReadClusterConfiguration(OrdoState state) =>
+        state.EncodedClusterConfiguration.IsEmpty
             ? _options.InitialConfiguration
-            : ClusterConfigurationCodec.ReadLogEntry(state.EncodedConfiguration.Span);
+            : ClusterConfigurationCodec.ReadLogEntry(state.EncodedClusterConfiguration.Span);
 
     /// <remarks>
     /// A snapshot writes the whole state. One is taken when the log since the last one is as large as the state, so
@@ -481,33 +485,33 @@ public sealed class Member
     /// </remarks>
     private void SaveSnapshotIfDue()
     {
-        var isRepair = AppliedIndex > default(LogIndex) && CoversCorruption(AppliedIndex);
-        var stateBytes = _options.ScaleSnapshotInterval ? State.Quotas.TotalBytes : 0;
+        var isRepair = AppliedIndex > default(LogIndex) && SnapshotCoversCorruption(AppliedIndex);
+        var stateBytes = _options.ScaleSnapshotInterval ? State.Quotas.TotalUsedBytes : 0;
         var isDue =
             isRepair
             || _bytesSinceSnapshot >= Math.Max(_options.SnapshotIntervalBytes, stateBytes)
-            || State.Level.Current > _snapshotFeatureLevel;
+            || State.ClusterFeatureLevel.Current > _snapshotFeatureLevel;
         if (_isSavingSnapshot || !isDue)
         {
             return;
         }
 
         _isSavingSnapshot = true;
-        _snapshotFeatureLevel = State.Level.Current;
+        _snapshotFeatureLevel = State.ClusterFeatureLevel.Current;
         _bytesSinceSnapshot = 0;
         _effects.SnapshotToSave = new SnapshotToSave(AppliedIndex, _appliedTerm, State.CreateSnapshot(), isRepair);
     }
 
     /// <summary>Whether a snapshot at an index covers what is damaged, as far as that is still in the log.</summary>
-    private bool CoversCorruption(LogIndex index) =>
-        _corruptUpTo is { } last && index >= LogIndex.Min(last, Raft.LastIndex);
+    private bool SnapshotCoversCorruption(LogIndex index) =>
+        _corruptUpToIndex is { } last && index >= LogIndex.Min(last, Raft.LastIndex);
 
     private void HandleSnapshotSaved(SnapshotSavedInput saved)
     {
         _isSavingSnapshot = false;
-        if (CoversCorruption(saved.Index))
+        if (SnapshotCoversCorruption(saved.Index))
         {
-            _corruptUpTo = null; // Where there was no room for the snapshot, the damage is found again.
+            _corruptUpToIndex = null; // Where there was no room for the snapshot, the damage is found again.
             if (saved.Succeeded)
             {
                 Raft.OnSnapshotReplaced();
@@ -516,35 +520,35 @@ public sealed class Member
 
         if (saved.Succeeded)
         {
-            Raft.Compact(saved.Index, _options.SnapshotCatchUpEntries, _options.SnapshotCatchUpBytes);
+            Raft.CompactLog(saved.Index, _options.SnapshotCatchUpEntries, _options.SnapshotCatchUpBytes);
         }
     }
 
     private void HandleSnapshotInstalled(SnapshotInstalledInput installed)
     {
-        if (!_log.TryInstallSnapshot(installed, GetConfiguration(installed.State).Membership, _effects))
+        if (!_log.TryInstallSnapshot(installed, ReadClusterConfiguration(installed.State).Membership, _effects))
         {
             return;
         }
 
         State = installed.State;
-        _snapshotFeatureLevel = State.Level.Current;
+        _snapshotFeatureLevel = State.ClusterFeatureLevel.Current;
         AppliedIndex = installed.Index;
         _appliedTerm = installed.Term;
         _bytesSinceSnapshot = 0;
-        UpdateConfiguration();
+        UpdateClusterConfiguration();
     }
 
     private void SendStatusToPeers()
     {
-        if (Now < _nextStatusAt && !_log.HasStatusUpdate)
+        if (Now < _nextStatusAt && !_log.ShouldSendStatus)
         {
             return;
         }
 
-        _log.HasStatusUpdate = false;
+        _log.ShouldSendStatus = false;
         _nextStatusAt = Now + _options.StatusInterval;
-        if (_corruptUpTo is null && Now >= _nextScrubAt)
+        if (_corruptUpToIndex is null && Now >= _nextScrubAt)
         {
             _nextScrubAt = Now + ScrubInterval;
             _effects.ShouldScrub = true;
@@ -555,20 +559,20 @@ public sealed class Member
             _log.TransferLeadership(); // The one chosen last time may not have taken over.
         }
 
-        _membership.ProposeAutomaticChange(_log, State.Level.Current, Now);
+        _membershipManager.ProposeAutomaticChange(_log, State.ClusterFeatureLevel.Current, Now);
         var status = new MemberStatus(
             Role,
             AppliedIndex,
             _log.CreateClusterTimeReport(),
-            new IncarnationRecord(Incarnation, FlushedRecord),
+            new IncarnationRecord(Incarnation, FlushedRecordNumber),
             State.Hash,
-            _options.Capacity
+            _options.QuotaCapacity
         );
         foreach (var member in Raft.Membership.AllMembers)
         {
             if (member != _options.Raft.Self)
             {
-                _effects.Messages.Add((member, status));
+                _effects.MessagesToSend.Add((member, status));
             }
         }
     }
@@ -584,16 +588,16 @@ public sealed class Member
     /// </summary>
     private Failure? EnsureFeatureLevel(int level)
     {
-        if (level <= Math.Max(State.Level.Current, _proposedFeatureLevel))
+        if (level <= Math.Max(State.ClusterFeatureLevel.Current, _proposedFeatureLevel))
         {
             return null;
         }
 
         if (
-            _membership
+            _membershipManager
                 .GetMembersBelowFeatureLevel(
                     level,
-                    assumedLevel: Configuration.IsNamed ? NamedClusterMinFeatureLevel : 0
+                    assumedLevel: Configuration.HasClusterName ? NamedClusterMinFeatureLevel : 0
                 )
                 .FirstOrDefault() is
             { Member.IsNone: false } outdated
@@ -614,7 +618,7 @@ public sealed class Member
             );
         }
 
-        var failure = _log.Submit(
+        var failure = _log.SubmitCommand(
             new SubmitInput(
                 NullCallback.Instance,
                 new RaiseFeatureLevelCommand(level),

@@ -5,25 +5,25 @@ using Ordo.StateMachine;
 namespace Ordo.Replication;
 
 /// <summary>What a turn wants done; valid until the next turn.</summary>
-/// <remarks>The shell writes <see cref="RecordToPersist"/>, sends <see cref="Messages"/>, has the turn ended, answers callers,
+/// <remarks>The shell writes <see cref="RecordToPersist"/>, sends <see cref="MessagesToSend"/>, has the turn ended, answers callers,
 /// and only then starts the next turn. Everything a message asserts is flushed already; everything an answer says is
 /// flushed on a majority.</remarks>
 public sealed class MemberEffects
 {
-    private (int Results, int CommandFailures, int Reads, int ReadFailures) _completedCounts;
+    private (int CommandResults, int CommandFailures, int ReadsToRun, int ReadFailures) _invokedCallbackCounts;
 
     /// <summary>
     /// One record to write and flush; then comes <see cref="PersistedInput"/>. One is under way at a time.
     /// </summary>
     public LogRecord? RecordToPersist { get; set; }
 
-    public List<(MemberId To, PeerMessage Message)> Messages { get; } = [];
-    public List<(ICommandCallback Callback, CommandResult Result)> Results { get; } = [];
+    public List<(MemberId To, PeerMessage Message)> MessagesToSend { get; } = [];
+    public List<(ICommandCallback Callback, CommandResult Result)> CommandResults { get; } = [];
     public List<(ICommandCallback Callback, Failure Failure)> CommandFailures { get; } = [];
     public List<(IReadCallback Callback, Failure Failure)> ReadFailures { get; } = [];
 
     /// <summary>Reads to be run on <see cref="Member.State"/> before the next turn.</summary>
-    public List<IReadCallback> Reads { get; } = [];
+    public List<IReadCallback> ReadsToRun { get; } = [];
 
     /// <summary>A snapshot to verify and write beside the loop; then comes <see cref="SnapshotSavedInput"/>.</summary>
     public SnapshotToSave? SnapshotToSave { get; set; }
@@ -57,38 +57,38 @@ public sealed class MemberEffects
     /// </summary>
     public void InvokeCallbacks(OrdoState state)
     {
-        while (_completedCounts.Results < Results.Count)
+        while (_invokedCallbackCounts.CommandResults < CommandResults.Count)
         {
-            var (callback, result) = Results[_completedCounts.Results++];
+            var (callback, result) = CommandResults[_invokedCallbackCounts.CommandResults++];
             callback.OnCompleted(result);
         }
 
-        while (_completedCounts.CommandFailures < CommandFailures.Count)
+        while (_invokedCallbackCounts.CommandFailures < CommandFailures.Count)
         {
-            var (callback, failure) = CommandFailures[_completedCounts.CommandFailures++];
+            var (callback, failure) = CommandFailures[_invokedCallbackCounts.CommandFailures++];
             callback.OnFailed(failure);
         }
 
-        while (_completedCounts.Reads < Reads.Count)
+        while (_invokedCallbackCounts.ReadsToRun < ReadsToRun.Count)
         {
-            Reads[_completedCounts.Reads++].Run(state);
+            ReadsToRun[_invokedCallbackCounts.ReadsToRun++].ReadState(state);
         }
 
-        while (_completedCounts.ReadFailures < ReadFailures.Count)
+        while (_invokedCallbackCounts.ReadFailures < ReadFailures.Count)
         {
-            var (callback, failure) = ReadFailures[_completedCounts.ReadFailures++];
+            var (callback, failure) = ReadFailures[_invokedCallbackCounts.ReadFailures++];
             callback.OnFailed(failure);
         }
     }
 
     internal void Clear()
     {
-        _completedCounts = default;
+        _invokedCallbackCounts = default;
         RecordToPersist = null;
-        Messages.Clear();
-        Results.Clear();
+        MessagesToSend.Clear();
+        CommandResults.Clear();
         CommandFailures.Clear();
-        Reads.Clear();
+        ReadsToRun.Clear();
         ReadFailures.Clear();
         SnapshotToSave = null;
         ShouldScrub = false;
@@ -105,31 +105,35 @@ public sealed class MemberEffects
 public sealed record SnapshotToSave(LogIndex Index, Term Term, StateSnapshot State, bool IsRepair = false);
 
 /// <summary>What a member tells the others of itself, now and then.</summary>
-/// <param name="LastFlushed">Its start, and the newest record that is flushed (PROMISES 9).</param>
-/// <param name="Hash">The hash of its state after <paramref name="AppliedIndex"/> (PROMISES 9b).</param>
-/// <param name="Capacity">The largest quotas that the member can honor.</param>
+/// <param name="LastFlushedRecord">Its start, and the newest record that is flushed (PROMISES 9).</param>
+/// <param name="StateHash">The hash of its state after <paramref name="AppliedIndex"/> (PROMISES 9b).</param>
+/// <param name="QuotaCapacity">The largest quotas that the member can honor.</param>
 public sealed record MemberStatus(
     ConsensusRole Role,
     LogIndex AppliedIndex,
     ClusterTimeReport ClusterTime,
-    IncarnationRecord LastFlushed,
-    StateHash Hash,
-    Quotas Capacity = default
+    IncarnationRecord LastFlushedRecord,
+    StateHash StateHash,
+    Quotas QuotaCapacity = default
 ) : PeerMessage;
 
 /// <summary>
-/// Commands of one origin, in a row from number <paramref name="FirstNumber"/>, on their way to the leader.
+/// Commands of one origin, in a row from number <paramref name="FirstCommandNumber"/>, on their way to the leader.
 /// </summary>
 public sealed record ForwardedCommands(
     ulong Incarnation,
-    ulong FirstNumber,
+    ulong FirstCommandNumber,
     IReadOnlyList<ReadOnlyMemory<byte>> Commands
 ) : PeerMessage;
 
-/// <summary>The leader has taken the origin's commands only up to the one before <paramref name="ExpectedNumber"/>.</summary>
+/// <summary>The leader has taken the origin's commands only up to the one before <paramref name="ExpectedCommandNumber"/>.</summary>
 /// <param name="HasMissingCommands">
 /// Earlier commands are missing: they are sent again at once. Otherwise the leader takes none at the moment.
 /// </param>
 /// <param name="Reason">What to tell clients meanwhile; null when waiting is enough.</param>
-public sealed record ForwardRejected(ulong Incarnation, ulong ExpectedNumber, bool HasMissingCommands, string? Reason)
-    : PeerMessage;
+public sealed record ForwardRejected(
+    ulong Incarnation,
+    ulong ExpectedCommandNumber,
+    bool HasMissingCommands,
+    string? Reason
+) : PeerMessage;

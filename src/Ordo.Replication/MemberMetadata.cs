@@ -11,7 +11,7 @@ public readonly record struct IncarnationRecord(ulong Incarnation, ulong RecordN
     /// <summary>
     /// So many bits are random, so that starts over copies of one directory differ (PROMISES 9); the others count.
     /// </summary>
-    private const int RandomBits = 24;
+    private const int RandomBitCount = 24;
 
     /// <summary>
     /// How often the members of a cluster can change: the highest bits of a boot number tell the life of its member.
@@ -29,7 +29,7 @@ public readonly record struct IncarnationRecord(ulong Incarnation, ulong RecordN
     public static ulong GetBaseIncarnation(MemberId member) => (ulong)member.Generation << GenerationShift;
 
     public static ulong GetNextIncarnation(ulong last, uint random) =>
-        (((last >> RandomBits) + 1) << RandomBits) | (random & ((1u << RandomBits) - 1));
+        (((last >> RandomBitCount) + 1) << RandomBitCount) | (random & ((1u << RandomBitCount) - 1));
 
     internal void Write(ByteWriter writer)
     {

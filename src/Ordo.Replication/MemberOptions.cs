@@ -29,7 +29,7 @@ public sealed record MemberOptions
     public required ClusterConfiguration InitialConfiguration { get; init; }
 
     /// <summary>The most bytes of commands in one forwarded message; one larger command travels alone.</summary>
-    public int MaxForwardBytes { get; init; } = 512 * 1024;
+    public int MaxForwardedBatchBytes { get; init; } = 512 * 1024;
 
     /// <summary>
     /// How much is delivered between two snapshots: less than a second of replay, and twice that as log on disk.
@@ -43,7 +43,7 @@ public sealed record MemberOptions
     public bool ScaleSnapshotInterval { get; init; } = true;
 
     /// <summary>The largest quotas that this member can honor. The smallest member sets the cluster's.</summary>
-    public Quotas Capacity { get; init; } = Quotas.Default;
+    public Quotas QuotaCapacity { get; init; } = Quotas.Default;
 
     /// <summary>How many entries stay in memory behind a snapshot, for followers that are a little behind.</summary>
     public int SnapshotCatchUpEntries { get; init; } = 10_000;

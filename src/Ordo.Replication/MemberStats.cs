@@ -18,7 +18,7 @@ public readonly record struct MemberStats(
     long FlushedIndex,
     long CommitIndex,
     long AppliedIndex,
-    long Position,
+    long StateMachinePosition,
     int PendingCommandCount,
     int SequenceCount,
     int IdempotencyKeyCount,

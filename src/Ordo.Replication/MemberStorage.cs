@@ -11,7 +11,7 @@ namespace Ordo.Replication;
 /// stays.</remarks>
 public sealed class MemberStorage : IDisposable
 {
-    private const int MaxPartBytes = 1024 * 1024; // Of a snapshot in memory; less where segments of the log are smaller.
+    private const int MaxSnapshotPartBytes = 1024 * 1024; // Of a snapshot in memory; less where segments of the log are smaller.
 
     private const int ScrubBatchBytes = 2 * 1024 * 1024; // That are read again each time: with the member's interval, a megabyte a second,
     private const int ScrubBufferBytes = 64 * 1024; // in pieces behind which no flush waits long.
@@ -20,35 +20,35 @@ public sealed class MemberStorage : IDisposable
     private readonly WriteAheadLog _log;
     private readonly SnapshotStore _snapshots;
     private readonly int _maxBatchBytes;
-    private readonly int _partBytes;
+    private readonly int _snapshotPartBytes;
     private readonly ByteWriter _recordBuffer = new(64 * 1024);
-    private readonly Queue<(ulong SegmentGeneration, LogIndex LastIndex)> _segments = new();
+    private readonly Queue<(ulong SegmentGeneration, LogIndex LastIndex)> _closedSegments = new();
     private (ulong SegmentGeneration, LogIndex LastIndex) _currentSegment;
     private LogRecord? _lastRecord;
     private bool _isDiskFull;
     private IncomingSnapshot? _incomingSnapshot;
     private SnapshotReader? _openSnapshot;
-    private IEnumerator<int>? _scrubProgress;
+    private IEnumerator<int>? _scrubEnumerator;
     private byte[]? _scrubBuffer;
 
     private MemberStorage(IDisk disk, StorageIdentity identity, WalOptions options, uint random, ulong baseIncarnation)
     {
         _disk = disk;
         _maxBatchBytes = options.MaxPayloadBytes;
-        _partBytes = Math.Min(MaxPartBytes, options.SegmentBytes);
+        _snapshotPartBytes = Math.Min(MaxSnapshotPartBytes, options.SegmentBytes);
         var replay = new LogReplay();
         _snapshots = SnapshotStore.Open(disk, identity);
-        var state = ReadState();
+        var state = LoadStateFromSnapshot();
         _log = WriteAheadLog.Open(disk, identity, options, (number, segmentGeneration, payload) =>
         {
             var record = LogRecord.TryRead(payload.ToArray())
                 ?? throw new MemberInvariantException(
                     $"Record {number} of the log is whole, but makes no sense to this version."
                 );
-            replay.Add(record);
-            TrackRecord(segmentGeneration, record);
+            replay.AddRecord(record);
+            TrackLastRecord(segmentGeneration, record);
         });
-        RecoveredState = replay.Finish(
+        RecoveredState = replay.BuildRecoveredState(
             _snapshots.Latest is { } newest ? CreateSnapshotPart(newest, offset: 0, default) : null,
             state,
             identity.Member,
@@ -62,7 +62,7 @@ public sealed class MemberStorage : IDisposable
     public RecoveredState RecoveredState { get; }
 
     public int LogSegmentCount => _log.SegmentCount;
-    public ulong FlushedRecord => _log.FlushedRecordNumber;
+    public ulong FlushedRecordNumber => _log.FlushedRecordNumber;
     public long FlushedBytes => _log.FlushedBytes;
 
     /// <summary>Whether the next batch can be written for certain.</summary>
@@ -99,7 +99,7 @@ public sealed class MemberStorage : IDisposable
             storage.RecoveredState.IncarnationRecord.Incarnation,
             storage.RecoveredState.Metadata
         );
-        if (!storage.TryWrite(startRecord))
+        if (!storage.TryWriteRecord(startRecord))
         {
             storage.Dispose();
             throw new DiskFullException("the log");
@@ -112,7 +112,7 @@ public sealed class MemberStorage : IDisposable
     /// <summary>
     /// Writes one batch, to be followed by <see cref="Flush"/>. False when the disk is full: nothing was written.
     /// </summary>
-    public bool TryWrite(LogRecord record)
+    public bool TryWriteRecord(LogRecord record)
     {
         WriteAheadLog.StartRecord(_recordBuffer);
         record.Write(_recordBuffer);
@@ -122,7 +122,7 @@ public sealed class MemberStorage : IDisposable
             return false;
         }
 
-        TrackRecord(_log.Write(_recordBuffer).Generation, record);
+        TrackLastRecord(_log.Write(_recordBuffer).SegmentGeneration, record);
         return true;
     }
 
@@ -136,32 +136,32 @@ public sealed class MemberStorage : IDisposable
         return state is SpareSegmentState.Ready or SpareSegmentState.DiskFull;
     }
 
-    /// <summary>See <see cref="WriteAheadLog.SealTail"/>; for times without work.</summary>
-    public void Seal() => _log.SealTail();
+    /// <summary>See <see cref="WriteAheadLog.AppendTailMarker"/>; for times without work.</summary>
+    public void AppendTailMarker() => _log.AppendTailMarker();
 
     /// <summary>Frees the segments that hold nothing behind a durable snapshot.</summary>
     /// <remarks>
     /// A damaged one goes too when no more is written to it: term and vote stand in the next one before (PROMISES 8).
     /// </remarks>
-    public void ReleaseUpTo(LogIndex snapshotIndex)
+    public void ReleaseSegmentsUpTo(LogIndex snapshotIndex)
     {
         if (
             _log.IsActiveSegmentCorrupt
             && _currentSegment.LastIndex <= snapshotIndex
             && _lastRecord is { } last
-            && TryWrite(last.WithoutEntries())
+            && TryWriteRecord(last.WithoutEntries())
         )
         {
             Flush();
         }
 
-        while (_segments.TryPeek(out var oldest) && oldest.LastIndex <= snapshotIndex)
+        while (_closedSegments.TryPeek(out var oldest) && oldest.LastIndex <= snapshotIndex)
         {
-            _segments.Dequeue();
+            _closedSegments.Dequeue();
         }
 
         _log.ReleaseSegmentsBefore(
-            _segments.TryPeek(out var first) ? first.SegmentGeneration : _currentSegment.SegmentGeneration
+            _closedSegments.TryPeek(out var first) ? first.SegmentGeneration : _currentSegment.SegmentGeneration
         );
     }
 
@@ -173,10 +173,10 @@ public sealed class MemberStorage : IDisposable
     /// </exception>
     public void Scrub()
     {
-        _scrubBuffer ??= new byte[Math.Min(ScrubBufferBytes, _partBytes)];
-        var progress = _scrubProgress
+        _scrubBuffer ??= new byte[Math.Min(ScrubBufferBytes, _snapshotPartBytes)];
+        var progress = _scrubEnumerator
             ?? _snapshots.Scrub(_scrubBuffer).Concat(_log.Scrub(_scrubBuffer)).GetEnumerator();
-        _scrubProgress = null; // At the end, and after damage, it begins with the snapshot again: under load the log never comes to an end.
+        _scrubEnumerator = null; // At the end, and after damage, it begins with the snapshot again: under load the log never comes to an end.
         try
         {
             for (var read = 0; read < ScrubBatchBytes; read += progress.Current)
@@ -187,7 +187,7 @@ public sealed class MemberStorage : IDisposable
                 }
             }
 
-            _scrubProgress = progress;
+            _scrubEnumerator = progress;
         }
         catch (IOException)
         {
@@ -239,7 +239,7 @@ public sealed class MemberStorage : IDisposable
     {
         var reader = _openSnapshot
             ?? throw new MemberInvariantException("A part of a snapshot is asked for, and none is open.");
-        var bytes = new byte[Math.Min(_partBytes, reader.Info.Length - offset)];
+        var bytes = new byte[Math.Min(_snapshotPartBytes, reader.Info.Length - offset)];
         reader.Read(offset, bytes);
         return CreateSnapshotPart(reader.Info, offset, bytes);
     }
@@ -310,7 +310,7 @@ public sealed class MemberStorage : IDisposable
     {
         DiscardIncomingSnapshot();
         CloseSnapshot();
-        _scrubProgress?.Dispose();
+        _scrubEnumerator?.Dispose();
         _log.Dispose();
     }
 
@@ -324,7 +324,7 @@ public sealed class MemberStorage : IDisposable
         new(new LogIndex((long)snapshot.Index), new Term((long)snapshot.Term), offset, snapshot.Length, bytes);
 
     /// <summary>The state of the newest snapshot, or that of the beginning.</summary>
-    private OrdoState ReadState()
+    private OrdoState LoadStateFromSnapshot()
     {
         using var reader = _snapshots.TryOpenLatest();
         if (reader is null)
@@ -333,11 +333,11 @@ public sealed class MemberStorage : IDisposable
         }
 
         var loader = new StateSnapshotLoader();
-        var bytes = new byte[_partBytes];
+        var bytes = new byte[_snapshotPartBytes];
         for (var offset = 0L; offset < reader.Info.Length; )
         {
             var count = reader.Read(offset, bytes);
-            loader.Append(bytes.AsSpan(0, count));
+            loader.AppendChunk(bytes.AsSpan(0, count));
             offset += count;
         }
 
@@ -347,12 +347,12 @@ public sealed class MemberStorage : IDisposable
     private bool IsCoveredBySnapshot(LogIndex index) =>
         _snapshots.Latest is { } newest && newest.Index >= (ulong)index.Value;
 
-    private void TrackRecord(ulong segmentGeneration, LogRecord record)
+    private void TrackLastRecord(ulong segmentGeneration, LogRecord record)
     {
         var last = record.Batch.PrevLogIndex + record.Batch.Entries.Length;
         if (_currentSegment.SegmentGeneration != 0 && _currentSegment.SegmentGeneration != segmentGeneration)
         {
-            _segments.Enqueue(_currentSegment);
+            _closedSegments.Enqueue(_currentSegment);
             _currentSegment = default;
         }
 

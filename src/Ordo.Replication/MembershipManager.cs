@@ -10,16 +10,17 @@ public abstract record MembershipChange(int Member)
     /// <summary>
     /// A member that has just been started joins, with a vote once it has caught up, or as a learner for good.
     /// </summary>
-    public sealed record Add(Handshake NewMember, bool IsLearner) : MembershipChange(NewMember.From.Value);
+    public sealed record AddMember(Handshake NewMemberHandshake, bool IsLearner)
+        : MembershipChange(NewMemberHandshake.From.Value);
 
     /// <summary>A learner gets a vote.</summary>
-    public sealed record Promote(int Member) : MembershipChange(Member);
+    public sealed record PromoteLearner(int Member) : MembershipChange(Member);
 
     /// <summary>The cluster goes on without a member.</summary>
-    public sealed record Remove(int Member) : MembershipChange(Member);
+    public sealed record RemoveMember(int Member) : MembershipChange(Member);
 
     /// <summary>The directory of a member is lost: it is awaited with a new one.</summary>
-    public sealed record Replace(int Member) : MembershipChange(Member);
+    public sealed record ReplaceMember(int Member) : MembershipChange(Member);
 }
 
 /// <summary>
@@ -44,13 +45,13 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
     private readonly Dictionary<int, (Handshake Handshake, Instant ReceivedAt)> _handshakes = [];
     private readonly Dictionary<MemberId, Instant> _lastSeenAt = [];
     private readonly Dictionary<MemberId, int> _featureLevels = [];
-    private ICommandCallback? _callback;
-    private long _proposedVersion; // The version of the last roster that this leader put into the log.
+    private ICommandCallback? _pendingChangeCallback;
+    private long _proposedConfigurationVersion; // The version of the last roster that this leader put into the log.
 
     /// <summary>The newest one that is ordered and applied here.</summary>
     public ClusterConfiguration Configuration { get; private set; } = configuration;
 
-    private bool IsChangeInProgress => _proposedVersion > Configuration.Version;
+    private bool IsChangeInProgress => _proposedConfigurationVersion > Configuration.Version;
 
     public void OnHandshake(Handshake handshake, Instant now)
     {
@@ -93,7 +94,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
                     new Failure(
                         FailureKind.Unavailable,
                         log.Raft.Leader is { IsNone: false } leader && leader != self
-                            ? leader == BootstrapMachine.ExternalBackendId
+                            ? leader == BootstrapMachine.ExternalBackendMemberId
                                 ? "Something else orders for this cluster: members come and go by the list in each one's ordo.json."
                                 : $"Member {leader} leads, and this one does not. Send the request there."
                             : "No leader is ready: a majority of those who vote must run. See 'ordo cluster status'."
@@ -113,11 +114,11 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
         }
         else if (next is null)
         {
-            effects.Results.Add((request.Callback, CommandResult.FromStatus(CommandStatus.Ok))); // It is so already.
+            effects.CommandResults.Add((request.Callback, CommandResult.FromStatus(CommandStatus.Ok))); // It is so already.
         }
-        else if (TryPropose(next, log))
+        else if (TryProposeConfiguration(next, log))
         {
-            _callback = request.Callback;
+            _pendingChangeCallback = request.Callback;
         }
         else
         {
@@ -135,7 +136,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
     {
         if (log.IsReadyLeader && !IsChangeInProgress && FindAutomaticChange(log, level, now) is { } next)
         {
-            TryPropose(next, log);
+            TryProposeConfiguration(next, log);
         }
     }
 
@@ -144,28 +145,28 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
     {
         Configuration = configuration;
         effects.NewConfiguration = configuration;
-        if (_callback is { } callback && !IsChangeInProgress)
+        if (_pendingChangeCallback is { } callback && !IsChangeInProgress)
         {
-            effects.Results.Add((callback, CommandResult.FromStatus(CommandStatus.Ok)));
-            _callback = null;
+            effects.CommandResults.Add((callback, CommandResult.FromStatus(CommandStatus.Ok)));
+            _pendingChangeCallback = null;
         }
     }
 
     /// <summary>Somebody else leads, or in another term: what this member was asked for may happen or not.</summary>
     public void OnLeaderChanged(MemberEffects effects)
     {
-        _proposedVersion = 0;
-        if (_callback is { } callback)
+        _proposedConfigurationVersion = 0;
+        if (_pendingChangeCallback is { } callback)
         {
             effects.CommandFailures.Add((callback, new Failure(FailureKind.OutcomeUnknown, LeaderChangedMessage)));
-            _callback = null;
+            _pendingChangeCallback = null;
         }
     }
 
-    private bool TryPropose(ClusterConfiguration next, ReplicatedLog log)
+    private bool TryProposeConfiguration(ClusterConfiguration next, ReplicatedLog log)
     {
         var isProposed = log.TryProposeConfiguration(next);
-        _proposedVersion = isProposed ? next.Version : _proposedVersion;
+        _proposedConfigurationVersion = isProposed ? next.Version : _proposedConfigurationVersion;
         return isProposed;
     }
 
@@ -200,7 +201,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
 
             if (
                 entry is { IsWaitingToJoin: false, IsVoter: false, ShouldBeVoter: true }
-                && log.Raft.HasCaughtUp(entry.Id)
+                && log.Raft.IsFollowerCaughtUp(entry.Id)
                 && Configuration.WithMember(entry with { IsVoter = true }) is var next
                 && ValidateQuorum(next, now) is null
             )
@@ -237,7 +238,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
     /// </remarks>
     private bool CanReplaceAutomatically(ClusterConfiguration replaced, ReplicatedLog log, int level, Instant now) =>
         Configuration.Members.All(entry => !entry.IsWaitingToJoin && entry.IsVoter == entry.ShouldBeVoter)
-        && 2 * replaced.Membership.Voters.Count(voter => voter == self || log.Raft.HasCaughtUp(voter))
+        && 2 * replaced.Membership.Voters.Count(voter => voter == self || log.Raft.IsFollowerCaughtUp(voter))
             > replaced.Membership.Voters.Count
         && ValidateConfiguration(replaced, level, now) is null;
 
@@ -272,9 +273,9 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
         Instant now
     )
     {
-        if (change is MembershipChange.Add add)
+        if (change is MembershipChange.AddMember add)
         {
-            return PlanAdd(add.NewMember, add.IsLearner, level);
+            return PlanAdd(add.NewMemberHandshake, add.IsLearner, level);
         }
 
         var number = change.Member;
@@ -288,22 +289,22 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
 
         return change switch
         {
-            MembershipChange.Promote when entry.ShouldBeVoter => (null, null),
-            MembershipChange.Promote when !log.Raft.HasCaughtUp(entry.Id) => (
+            MembershipChange.PromoteLearner when entry.ShouldBeVoter => (null, null),
+            MembershipChange.PromoteLearner when !log.Raft.IsFollowerCaughtUp(entry.Id) => (
                 null,
                 $"Member {number} lacks the newest entries. Promote it once 'ordo cluster status' shows that it has caught up."
             ),
-            MembershipChange.Promote => (
+            MembershipChange.PromoteLearner => (
                 Configuration.WithMember(entry with { IsVoter = true, ShouldBeVoter = true }),
                 null
             ),
-            MembershipChange.Remove when entry.IsVoter && Configuration.Membership.Voters.Count == 1 => (
+            MembershipChange.RemoveMember when entry.IsVoter && Configuration.Membership.Voters.Count == 1 => (
                 null,
                 $"Member {number} has the only vote. Add another member first."
             ),
-            MembershipChange.Remove => (Configuration.WithoutMember(number), null),
+            MembershipChange.RemoveMember => (Configuration.WithoutMember(number), null),
             _ when entry.IsWaitingToJoin => (null, null),
-            _ when entry.Id == self || IsAlive(entry.Id, now) => (
+            _ when entry.Id == self || IsMemberAlive(entry.Id, now) => (
                 null,
                 $"Member {number} is there with its directory: there is nothing to replace. To take it out of the cluster, run 'ordo cluster remove {number}'."
             ),
@@ -390,12 +391,12 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
     private string? ValidateQuorum(ClusterConfiguration next, Instant now)
     {
         var voters = next.Membership.Voters;
-        var unreachable = voters.Where(voter => voter != self && !IsAlive(voter, now)).ToList();
+        var unreachable = voters.Where(voter => voter != self && !IsMemberAlive(voter, now)).ToList();
         return voters.Count - unreachable.Count > voters.Count / 2
             ? null
             : $"Of the {voters.Count} that would vote then, {string.Join(" and ", unreachable)} cannot be heard: nothing could be ordered any more. Start {(unreachable.Count == 1 ? "it" : "them")} first.";
     }
 
-    private bool IsAlive(MemberId member, Instant now) =>
+    private bool IsMemberAlive(MemberId member, Instant now) =>
         _lastSeenAt.TryGetValue(member, out var lastSeenAt) && now - lastSeenAt < LivenessTimeout;
 }

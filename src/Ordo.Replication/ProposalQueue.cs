@@ -8,22 +8,22 @@ namespace Ordo.Replication;
 /// must be filled: earlier it can still be refused as not done, later its outcome is unknown until seen.</remarks>
 internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOptions options)
 {
-    private readonly Queue<SubmitInput> _waiting = new();
-    private readonly List<Proposal> _numbered = [];
+    private readonly Queue<SubmitInput> _unnumberedCommands = new();
+    private readonly List<Proposal> _numberedProposals = [];
     private readonly ByteWriter _writer = new(4096);
-    private readonly List<int> _endOffsets = [];
+    private readonly List<int> _commandEndOffsets = [];
     private readonly Dictionary<Principal, (int Count, long Bytes)> _usageByUser = [];
 
     private int _head;
-    private ulong _nextNumber = 1;
-    private ulong _sentUpTo;
+    private ulong _nextCommandNumber = 1;
+    private ulong _lastSentCommandNumber;
     private long _numberedBytes;
-    private long _waitingBytes;
+    private long _unnumberedBytes;
     private Instant _nextDeadline = Instant.DistantFuture;
     private Instant _lastProgressAt = Instant.DistantPast;
     private string? _rejectionReason;
 
-    private sealed record Proposal(ulong Number, SubmitInput Input, ReadOnlyMemory<byte> Envelope)
+    private sealed record Proposal(ulong CommandNumber, SubmitInput Input, ReadOnlyMemory<byte> EncodedCommand)
     {
         /// <summary>
         /// The caller was told that the outcome is unknown; the command stays, because its number must be filled.
@@ -31,29 +31,34 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
         public bool IsAbandoned { get; set; }
     }
 
-    public int Count => _waiting.Count + _numbered.Count - _head;
+    public int Count => _unnumberedCommands.Count + _numberedProposals.Count - _head;
 
     /// <summary>How many commands have no number yet.</summary>
-    public int WaitingCount => _waiting.Count;
+    public int UnnumberedCount => _unnumberedCommands.Count;
 
     /// <summary>
-    /// Whether <see cref="TakeUnsentBatch"/> has something to give, or would have after <see cref="AssignNumbers"/>.
+    /// Whether <see cref="TakeUnsentBatch"/> has something to give, or would have after <see cref="AssignCommandNumbers"/>.
     /// </summary>
-    public bool HasUnsent => _waiting.Count > 0 || (_head < _numbered.Count && _sentUpTo < _numbered[^1].Number);
+    public bool HasUnsent =>
+        _unnumberedCommands.Count > 0
+        || (_head < _numberedProposals.Count && _lastSentCommandNumber < _numberedProposals[^1].CommandNumber);
 
-    private ulong FirstNumber => _head < _numbered.Count ? _numbered[_head].Number : _nextNumber;
+    private ulong FirstPendingCommandNumber =>
+        _head < _numberedProposals.Count ? _numberedProposals[_head].CommandNumber : _nextCommandNumber;
 
-    public Instant NextTimer =>
-        _head < _numbered.Count ? Instant.Min(_nextDeadline, _lastProgressAt + options.ResendTimeout) : _nextDeadline;
+    public Instant NextTimeoutAt =>
+        _head < _numberedProposals.Count
+            ? Instant.Min(_nextDeadline, _lastProgressAt + options.ResendTimeout)
+            : _nextDeadline;
 
     public Failure? Add(SubmitInput input)
     {
-        if (_rejectionReason is { } reason && _head < _numbered.Count)
+        if (_rejectionReason is { } reason && _head < _numberedProposals.Count)
         {
             return new Failure(FailureKind.Unavailable, reason);
         }
 
-        if (Count >= options.MaxPendingCommands || _numberedBytes + _waitingBytes > options.MaxPendingBytes)
+        if (Count >= options.MaxPendingCommands || _numberedBytes + _unnumberedBytes > options.MaxPendingBytes)
         {
             return new Failure(
                 FailureKind.Unavailable,
@@ -76,8 +81,8 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
             _usageByUser[input.Principal] = (count + 1, bytes + input.Command.PayloadBytes);
         }
 
-        _waiting.Enqueue(input);
-        _waitingBytes += input.Command.PayloadBytes;
+        _unnumberedCommands.Enqueue(input);
+        _unnumberedBytes += input.Command.PayloadBytes;
         _nextDeadline = Instant.Min(_nextDeadline, input.Deadline);
         return null;
     }
@@ -85,40 +90,42 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
     /// <summary>
     /// Gives every waiting command its number and its bytes; called when there is somebody to order them.
     /// </summary>
-    public void AssignNumbers(long unixMs)
+    public void AssignCommandNumbers(long unixMs)
     {
-        if (_waiting.Count == 0)
+        if (_unnumberedCommands.Count == 0)
         {
             return;
         }
 
         _writer.Clear();
-        _endOffsets.Clear();
-        var first = _nextNumber;
-        foreach (var input in _waiting)
+        _commandEndOffsets.Clear();
+        var first = _nextCommandNumber;
+        foreach (var input in _unnumberedCommands)
         {
             CommandCodec.Encode(
                 _writer,
-                new Origin(self, incarnation, _nextNumber++),
+                new Origin(self, incarnation, _nextCommandNumber++),
                 timeMs: 0,
                 input.Session,
                 input.Command,
                 unixMs,
                 input.Principal
             ); // The time is the leader's to say.
-            _endOffsets.Add(_writer.Length);
+            _commandEndOffsets.Add(_writer.Length);
         }
 
         ReadOnlyMemory<byte> bytes = _writer.ToArray();
         var start = 0;
-        for (var i = 0; i < _endOffsets.Count; i++)
+        for (var i = 0; i < _commandEndOffsets.Count; i++)
         {
-            _numbered.Add(new Proposal(first + (ulong)i, _waiting.Dequeue(), bytes[start.._endOffsets[i]]));
-            start = _endOffsets[i];
+            _numberedProposals.Add(
+                new Proposal(first + (ulong)i, _unnumberedCommands.Dequeue(), bytes[start.._commandEndOffsets[i]])
+            );
+            start = _commandEndOffsets[i];
         }
 
         _numberedBytes += bytes.Length;
-        _waitingBytes = 0;
+        _unnumberedBytes = 0;
     }
 
     /// <summary>
@@ -126,26 +133,32 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
     /// </summary>
     public ForwardedCommands? TakeUnsentBatch(Instant now)
     {
-        var index = _head + (_sentUpTo >= FirstNumber ? (int)(_sentUpTo + 1 - FirstNumber) : 0);
-        if (index >= _numbered.Count)
+        var index =
+            _head
+            + (
+                _lastSentCommandNumber >= FirstPendingCommandNumber
+                    ? (int)(_lastSentCommandNumber + 1 - FirstPendingCommandNumber)
+                    : 0
+            );
+        if (index >= _numberedProposals.Count)
         {
             return null;
         }
 
-        var first = _numbered[index].Number;
+        var first = _numberedProposals[index].CommandNumber;
         var commands = new List<ReadOnlyMemory<byte>>();
-        for (long bytes = 0; index < _numbered.Count; index++)
+        for (long bytes = 0; index < _numberedProposals.Count; index++)
         {
-            bytes += _numbered[index].Envelope.Length;
-            if (bytes > options.MaxForwardBytes && commands.Count > 0)
+            bytes += _numberedProposals[index].EncodedCommand.Length;
+            if (bytes > options.MaxForwardedBatchBytes && commands.Count > 0)
             {
                 break;
             }
 
-            commands.Add(_numbered[index].Envelope);
+            commands.Add(_numberedProposals[index].EncodedCommand);
         }
 
-        _sentUpTo = first + (ulong)commands.Count - 1;
+        _lastSentCommandNumber = first + (ulong)commands.Count - 1;
         _lastProgressAt = now;
         return new ForwardedCommands(incarnation, first, commands);
     }
@@ -153,7 +166,7 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
     /// <summary>Another leader, or a new connection to it: everything without a result is sent again.</summary>
     public void ResendAll()
     {
-        _sentUpTo = FirstNumber - 1;
+        _lastSentCommandNumber = FirstPendingCommandNumber - 1;
         _rejectionReason = null;
     }
 
@@ -170,15 +183,20 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
         _rejectionReason = rejection.Reason;
         if (rejection.HasMissingCommands)
         {
-            _sentUpTo = Math.Min(_sentUpTo, Math.Max(rejection.ExpectedNumber, FirstNumber) - 1);
+            _lastSentCommandNumber = Math.Min(
+                _lastSentCommandNumber,
+                Math.Max(rejection.ExpectedCommandNumber, FirstPendingCommandNumber) - 1
+            );
         }
     }
 
-    public void Complete(ulong number, in CommandResult result, Instant now, MemberEffects effects)
+    public void CompleteCommand(ulong number, in CommandResult result, Instant now, MemberEffects effects)
     {
-        if (number != FirstNumber || _head >= _numbered.Count)
+        if (number != FirstPendingCommandNumber || _head >= _numberedProposals.Count)
         {
-            throw new MemberInvariantException($"Command {number} of this member was applied, {FirstNumber} was next.");
+            throw new MemberInvariantException(
+                $"Command {number} of this member was applied, {FirstPendingCommandNumber} was next."
+            );
         }
 
         _rejectionReason = null;
@@ -186,15 +204,19 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
         var completed = RemoveFirst();
         if (!completed.IsAbandoned)
         {
-            effects.Results.Add((completed.Input.Callback, result));
+            effects.CommandResults.Add((completed.Input.Callback, result));
         }
     }
 
     /// <summary>An installed snapshot covers some commands: what it cannot answer is unknown (PROMISES 12).</summary>
     public void CompleteFromSnapshot(OrdoState state, MemberEffects effects)
     {
-        var (appliedIncarnation, appliedNumber) = state.GetLastApplied(self);
-        while (appliedIncarnation == incarnation && _head < _numbered.Count && FirstNumber <= appliedNumber)
+        var (appliedIncarnation, appliedNumber) = state.GetLastAppliedCommand(self);
+        while (
+            appliedIncarnation == incarnation
+            && _head < _numberedProposals.Count
+            && FirstPendingCommandNumber <= appliedNumber
+        )
         {
             var covered = RemoveFirst();
             if (covered.IsAbandoned)
@@ -203,7 +225,7 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
             }
 
             if (
-                state.TryFindResult(
+                state.TryFindStoredResult(
                     covered.Input.Session,
                     covered.Input.Command,
                     covered.Input.Principal,
@@ -211,7 +233,7 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
                 )
             )
             {
-                effects.Results.Add((covered.Input.Callback, result));
+                effects.CommandResults.Add((covered.Input.Callback, result));
             }
             else
             {
@@ -231,9 +253,9 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
     /// <summary>Lets deadlines pass, and sends again what made no progress.</summary>
     public void CheckTimeouts(Instant now, MemberEffects effects)
     {
-        if (_head < _numbered.Count && now >= _lastProgressAt + options.ResendTimeout)
+        if (_head < _numberedProposals.Count && now >= _lastProgressAt + options.ResendTimeout)
         {
-            _sentUpTo = FirstNumber - 1;
+            _lastSentCommandNumber = FirstPendingCommandNumber - 1;
             _lastProgressAt = now;
         }
 
@@ -243,14 +265,14 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
         }
 
         _nextDeadline = Instant.DistantFuture;
-        ExpireNumbered(now, effects);
-        ExpireWaiting(now, effects);
+        ExpireNumberedProposals(now, effects);
+        ExpireUnnumberedCommands(now, effects);
     }
 
     /// <summary>Nobody waits here any more: what never left is not done, what left is unknown.</summary>
     public void FailAll(string reason, MemberEffects effects)
     {
-        foreach (var proposal in _numbered.Skip(_head).Where(proposal => !proposal.IsAbandoned))
+        foreach (var proposal in _numberedProposals.Skip(_head).Where(proposal => !proposal.IsAbandoned))
         {
             proposal.IsAbandoned = true;
             effects.CommandFailures.Add(
@@ -264,21 +286,21 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
             );
         }
 
-        foreach (var input in _waiting)
+        foreach (var input in _unnumberedCommands)
         {
-            ReleaseUserShare(input);
+            DecrementUserUsage(input);
             effects.CommandFailures.Add((input.Callback, new Failure(FailureKind.Unavailable, reason)));
         }
 
-        _waiting.Clear();
-        _waitingBytes = 0;
+        _unnumberedCommands.Clear();
+        _unnumberedBytes = 0;
     }
 
-    private void ExpireNumbered(Instant now, MemberEffects effects)
+    private void ExpireNumberedProposals(Instant now, MemberEffects effects)
     {
-        for (var index = _head; index < _numbered.Count; index++)
+        for (var index = _head; index < _numberedProposals.Count; index++)
         {
-            var proposal = _numbered[index];
+            var proposal = _numberedProposals[index];
             if (proposal.IsAbandoned)
             {
                 continue;
@@ -303,20 +325,20 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
         }
     }
 
-    private void ExpireWaiting(Instant now, MemberEffects effects)
+    private void ExpireUnnumberedCommands(Instant now, MemberEffects effects)
     {
-        for (var remaining = _waiting.Count; remaining > 0; remaining--)
+        for (var remaining = _unnumberedCommands.Count; remaining > 0; remaining--)
         {
-            var input = _waiting.Dequeue();
+            var input = _unnumberedCommands.Dequeue();
             if (input.Deadline > now)
             {
                 _nextDeadline = Instant.Min(_nextDeadline, input.Deadline);
-                _waiting.Enqueue(input);
+                _unnumberedCommands.Enqueue(input);
                 continue;
             }
 
-            _waitingBytes -= input.Command.PayloadBytes;
-            ReleaseUserShare(input);
+            _unnumberedBytes -= input.Command.PayloadBytes;
+            DecrementUserUsage(input);
             effects.CommandFailures.Add(
                 (
                     input.Callback,
@@ -330,7 +352,7 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
     }
 
     /// <summary>Removes a command that leaves the queue from the share of its user.</summary>
-    private void ReleaseUserShare(SubmitInput input)
+    private void DecrementUserUsage(SubmitInput input)
     {
         if (input.Principal.IsUser && _usageByUser.Remove(input.Principal, out var usage) && usage.Count > 1)
         {
@@ -340,17 +362,17 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
 
     private Proposal RemoveFirst()
     {
-        var first = _numbered[_head++];
-        _numberedBytes -= first.Envelope.Length;
-        ReleaseUserShare(first.Input);
-        if (_head == _numbered.Count)
+        var first = _numberedProposals[_head++];
+        _numberedBytes -= first.EncodedCommand.Length;
+        DecrementUserUsage(first.Input);
+        if (_head == _numberedProposals.Count)
         {
-            _numbered.Clear();
+            _numberedProposals.Clear();
             _head = 0;
         }
-        else if (_head >= 1024 && _head * 2 > _numbered.Count)
+        else if (_head >= 1024 && _head * 2 > _numberedProposals.Count)
         {
-            _numbered.RemoveRange(0, _head);
+            _numberedProposals.RemoveRange(0, _head);
             _head = 0;
         }
 

@@ -10,42 +10,42 @@ namespace Ordo.Replication;
 /// <param name="capacity">The largest quotas that this member can honor.</param>
 internal sealed class QuotaProposer(Quotas capacity) : ICommandCallback
 {
-    private bool _isPending;
-    private Quotas? _lastSmallest;
+    private bool _isProposalPending;
+    private Quotas? _lastSmallestCapacity;
 
     /// <summary>Returns the command to propose, or null. Its outcome must be reported to this object.</summary>
     /// <param name="current">The quotas in this member's state.</param>
     /// <param name="smallest">The smallest capacity among all members, or null if it is not known.</param>
     public SetQuotasCommand? GetNextCommand(Quotas current, Quotas? smallest)
     {
-        if (_isPending)
+        if (_isProposalPending)
         {
             return null;
         }
 
         if (Quotas.Min(current, capacity) != current)
         {
-            _isPending = true;
+            _isProposalPending = true;
             return new SetQuotasCommand(capacity, OnlyIfLower: true);
         }
 
         // Each value is considered once. Otherwise a member with outdated information would keep raising the quotas
         // that a smaller member keeps lowering.
-        if (smallest is not { } target || target == _lastSmallest)
+        if (smallest is not { } target || target == _lastSmallestCapacity)
         {
             return null;
         }
 
-        _lastSmallest = target;
-        _isPending = Quotas.Min(current, target) != target;
-        return _isPending ? new SetQuotasCommand(target) : null;
+        _lastSmallestCapacity = target;
+        _isProposalPending = Quotas.Min(current, target) != target;
+        return _isProposalPending ? new SetQuotasCommand(target) : null;
     }
 
-    public void OnCompleted(in CommandResult result) => _isPending = false;
+    public void OnCompleted(in CommandResult result) => _isProposalPending = false;
 
     public void OnFailed(in Failure failure)
     {
-        _isPending = false;
-        _lastSmallest = null;
+        _isProposalPending = false;
+        _lastSmallestCapacity = null;
     }
 }

@@ -8,24 +8,24 @@ namespace Ordo.Replication;
 /// </summary>
 internal sealed class ReadQueue(ulong incarnation, MemberOptions options)
 {
-    private const int MaxBarriers = 2; // One on its way and one behind it keep the line busy; more would only split the batches.
+    private const int MaxInFlightBarriers = 2; // One on its way and one behind it keep the line busy; more would only split the batches.
 
-    private readonly List<ReadBatch> _inFlight = [];
-    private readonly PriorityQueue<ReadInput, long> _confirmed = new();
-    private List<ReadInput> _waiting = []; // A read joins only a barrier that is asked for after it came.
+    private readonly List<ReadBatch> _inFlightBatches = [];
+    private readonly PriorityQueue<ReadInput, long> _confirmedReads = new();
+    private List<ReadInput> _waitingReads = []; // A read joins only a barrier that is asked for after it came.
 
     // An answer to a barrier of an earlier life of this member must not pass one of this life: tickets start with the
     // boot number.
-    private long _ticket = (long)(incarnation << 32);
+    private long _lastBarrierId = (long)(incarnation << 32);
     private Instant _nextDeadline = Instant.DistantFuture;
 
-    private sealed record ReadBatch(long Ticket, List<ReadInput> Reads, Instant RequestedAt);
+    private sealed record ReadBatch(long BarrierId, List<ReadInput> Reads, Instant RequestedAt);
 
     public int Count { get; private set; }
 
-    public Instant NextTimer =>
-        _inFlight.Count > 0
-            ? Instant.Min(_nextDeadline, _inFlight[0].RequestedAt + options.ResendTimeout)
+    public Instant NextTimeoutAt =>
+        _inFlightBatches.Count > 0
+            ? Instant.Min(_nextDeadline, _inFlightBatches[0].RequestedAt + options.ResendTimeout)
             : _nextDeadline;
 
     public bool TryAdd(ReadInput read)
@@ -36,13 +36,13 @@ internal sealed class ReadQueue(ulong incarnation, MemberOptions options)
         }
 
         Count++;
-        _waiting.Add(read);
+        _waitingReads.Add(read);
         _nextDeadline = Instant.Min(_nextDeadline, read.Deadline);
         return true;
     }
 
     public bool CanRequestBarrier(RaftMachine raft) =>
-        _waiting.Count > 0 && _inFlight.Count < MaxBarriers && !raft.Leader.IsNone;
+        _waitingReads.Count > 0 && _inFlightBatches.Count < MaxInFlightBarriers && !raft.Leader.IsNone;
 
     /// <summary>Asks for a barrier for what gathered, if somebody leads.</summary>
     public void RequestBarrier(RaftMachine raft, Instant now)
@@ -52,49 +52,49 @@ internal sealed class ReadQueue(ulong incarnation, MemberOptions options)
             return;
         }
 
-        _inFlight.Add(new ReadBatch(++_ticket, _waiting, now));
-        _waiting = [];
-        raft.RequestReadBarrier(_ticket);
+        _inFlightBatches.Add(new ReadBatch(++_lastBarrierId, _waitingReads, now));
+        _waitingReads = [];
+        raft.RequestReadBarrier(_lastBarrierId);
     }
 
     public void OnBarrierConfirmed(long ticket, LogIndex index)
     {
-        if (Remove(ticket) is not { } batch)
+        if (RemoveInFlightBatch(ticket) is not { } batch)
         {
             return;
         }
 
         foreach (var read in batch.Reads)
         {
-            _confirmed.Enqueue(read, index.Value);
+            _confirmedReads.Enqueue(read, index.Value);
         }
     }
 
     /// <summary>A barrier will never hold: its reads join the next one.</summary>
     public void OnBarrierFailed(long ticket)
     {
-        if (Remove(ticket) is { } batch)
+        if (RemoveInFlightBatch(ticket) is { } batch)
         {
-            _waiting.AddRange(batch.Reads);
+            _waitingReads.AddRange(batch.Reads);
         }
     }
 
     /// <summary>The state has reached an index: reads confirmed up to it are run.</summary>
     public void OnApplied(LogIndex index, MemberEffects effects)
     {
-        while (_confirmed.TryPeek(out _, out var readIndex) && readIndex <= index.Value)
+        while (_confirmedReads.TryPeek(out _, out var readIndex) && readIndex <= index.Value)
         {
             Count--;
-            effects.Reads.Add(_confirmed.Dequeue().Callback);
+            effects.ReadsToRun.Add(_confirmedReads.Dequeue().Callback);
         }
     }
 
     /// <summary>Lets deadlines pass, and asks again for barriers that got lost.</summary>
     public void CheckTimeouts(Instant now, MemberEffects effects)
     {
-        while (_inFlight.Count > 0 && now >= _inFlight[0].RequestedAt + options.ResendTimeout)
+        while (_inFlightBatches.Count > 0 && now >= _inFlightBatches[0].RequestedAt + options.ResendTimeout)
         {
-            OnBarrierFailed(_inFlight[0].Ticket);
+            OnBarrierFailed(_inFlightBatches[0].BarrierId);
         }
 
         if (now < _nextDeadline)
@@ -103,8 +103,8 @@ internal sealed class ReadQueue(ulong incarnation, MemberOptions options)
         }
 
         _nextDeadline = Instant.DistantFuture;
-        RemoveExpired(_waiting, now, effects);
-        foreach (var batch in _inFlight)
+        RemoveExpired(_waitingReads, now, effects);
+        foreach (var batch in _inFlightBatches)
         {
             RemoveExpired(batch.Reads, now, effects);
         }
@@ -115,9 +115,9 @@ internal sealed class ReadQueue(ulong incarnation, MemberOptions options)
     public void FailAll(MemberEffects effects)
     {
         foreach (
-            var read in _waiting
-                .Concat(_inFlight.SelectMany(batch => batch.Reads))
-                .Concat(_confirmed.UnorderedItems.Select(item => item.Element))
+            var read in _waitingReads
+                .Concat(_inFlightBatches.SelectMany(batch => batch.Reads))
+                .Concat(_confirmedReads.UnorderedItems.Select(item => item.Element))
         )
         {
             effects.ReadFailures.Add((read.Callback, new Failure(FailureKind.Unavailable, Member.StoppingMessage)));
@@ -126,21 +126,21 @@ internal sealed class ReadQueue(ulong incarnation, MemberOptions options)
 
     private void ExpireConfirmed(Instant now, MemberEffects effects)
     {
-        var entries = _confirmed.UnorderedItems.ToArray();
-        _confirmed.Clear();
+        var entries = _confirmedReads.UnorderedItems.ToArray();
+        _confirmedReads.Clear();
         foreach (var (read, index) in entries)
         {
-            if (!TryExpire(read, now, effects))
+            if (!TryExpireRead(read, now, effects))
             {
-                _confirmed.Enqueue(read, index);
+                _confirmedReads.Enqueue(read, index);
             }
         }
     }
 
     private void RemoveExpired(List<ReadInput> reads, Instant now, MemberEffects effects) =>
-        reads.RemoveAll(read => TryExpire(read, now, effects));
+        reads.RemoveAll(read => TryExpireRead(read, now, effects));
 
-    private bool TryExpire(ReadInput read, Instant now, MemberEffects effects)
+    private bool TryExpireRead(ReadInput read, Instant now, MemberEffects effects)
     {
         if (read.Deadline > now)
         {
@@ -161,16 +161,16 @@ internal sealed class ReadQueue(ulong incarnation, MemberOptions options)
         return true;
     }
 
-    private ReadBatch? Remove(long ticket)
+    private ReadBatch? RemoveInFlightBatch(long ticket)
     {
-        var index = _inFlight.FindIndex(batch => batch.Ticket == ticket);
+        var index = _inFlightBatches.FindIndex(batch => batch.BarrierId == ticket);
         if (index < 0)
         {
             return null;
         }
 
-        var batch = _inFlight[index];
-        _inFlight.RemoveAt(index);
+        var batch = _inFlightBatches[index];
+        _inFlightBatches.RemoveAt(index);
         return batch;
     }
 }

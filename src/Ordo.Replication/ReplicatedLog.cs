@@ -11,7 +11,7 @@ namespace Ordo.Replication;
 /// <remarks>
 /// <para>A <see cref="Member"/> submits commands, applies what is delivered, and has reads wait for a barrier. Who
 /// leads, how commands get there, and which connections there are, is known here only.</para>
-/// <para>The way of one command: <see cref="Submit"/> → <see cref="ProposalQueue"/> numbers it → the leader's
+/// <para>The way of one command: <see cref="SubmitCommand"/> → <see cref="ProposalQueue"/> numbers it → the leader's
 /// <see cref="CommandAdmission"/> puts it into the log once → it is delivered on every member → the one whose number it
 /// carries answers. PROMISES 4, 12 and 15 are kept here and in the types named.</para>
 /// </remarks>
@@ -32,14 +32,14 @@ internal sealed class ReplicatedLog
     private readonly MemberId _self;
     private readonly ulong _incarnation;
     private readonly TimeSpan _diskStallTimeout;
-    private readonly ProposalQueue _commands;
-    private readonly ReadQueue _reads;
-    private readonly CommandAdmission _admission = new();
+    private readonly ProposalQueue _proposalQueue;
+    private readonly ReadQueue _readQueue;
+    private readonly CommandAdmission _commandAdmission = new();
     private readonly ClusterClock _clusterClock;
     private readonly List<(MemberId From, ForwardedCommands Commands)> _bufferedForwards = [];
 
     private GroupCommit _groupCommit;
-    private StepTime _time;
+    private StepTime _stepTime;
     private bool _hasFreeSpace = true;
     private Instant _flushStartedAt = Instant.DistantFuture;
     private bool _isBatching;
@@ -48,16 +48,16 @@ internal sealed class ReplicatedLog
     public ReplicatedLog(MemberOptions options, RecoveredState recovered, ulong seed, StepTime start)
     {
         (_self, _incarnation) = (options.Raft.Self, recovered.IncarnationRecord.Incarnation);
-        _time = start;
+        _stepTime = start;
         _clusterClock = new ClusterClock(
             _self,
             recovered.Metadata.ClusterTime,
             start,
-            options.InitialConfiguration.IsNamed
+            options.InitialConfiguration.HasClusterName
         );
         Raft = new RaftMachine(options.Raft, recovered.RaftState, seed, Now);
-        _commands = new ProposalQueue(_self.WithoutGeneration, _incarnation, options);
-        _reads = new ReadQueue(_incarnation, options);
+        _proposalQueue = new ProposalQueue(_self.WithoutGeneration, _incarnation, options);
+        _readQueue = new ReadQueue(_incarnation, options);
         _groupCommit = new GroupCommit(Now);
         _diskStallTimeout = 2 * options.Raft.ElectionTimeoutMax;
     }
@@ -74,7 +74,7 @@ internal sealed class ReplicatedLog
             _ => ConsensusRole.Candidate,
         };
 
-    public int PendingCommandCount => _commands.Count;
+    public int PendingCommandCount => _proposalQueue.Count;
 
     public bool HasFreeSpace => _hasFreeSpace;
 
@@ -84,10 +84,10 @@ internal sealed class ReplicatedLog
     /// <summary>
     /// Whether others wait to hear how this member stands: it leads since now, follows somebody else, or knows the age.
     /// </summary>
-    public bool HasStatusUpdate { get; set; }
+    public bool ShouldSendStatus { get; set; }
 
     /// <summary>Whether nobody waits for this member: no client of its own, and no follower that it leads.</summary>
-    public bool IsIdle => _commands.Count == 0 && _reads.Count == 0 && (!IsLeader || IsOnlyVoter);
+    public bool IsIdle => _proposalQueue.Count == 0 && _readQueue.Count == 0 && (!IsLeader || IsOnlyVoter);
 
     /// <summary>Whether nothing new is delivered: other members have the news.</summary>
     public bool IsIsolated => Raft.Leader.IsNone || !_hasFreeSpace || IsDiskStalled;
@@ -97,7 +97,7 @@ internal sealed class ReplicatedLog
     /// </summary>
     public bool IsDiskStalled => _hasFreeSpace && !IsOnlyVoter && Now - _flushStartedAt >= _diskStallTimeout;
 
-    private Instant Now => _time.Now;
+    private Instant Now => _stepTime.Now;
 
     private bool IsLeader => Raft.Leader == _self;
 
@@ -107,14 +107,15 @@ internal sealed class ReplicatedLog
     /// <summary>
     /// Whether this member leads, has applied all that was ordered before, and knows the age by which keys end.
     /// </summary>
-    public bool IsReadyLeader => IsLeader && _admission.IsOpen(Raft.Term) && _clusterClock.QuorumTimeMs > 0;
+    public bool IsReadyLeader =>
+        IsLeader && _commandAdmission.IsAdmittingInTerm(Raft.Term) && _clusterClock.QuorumTimeMs > 0;
 
     private bool CanAcceptCommands => IsReadyLeader && Raft.CanAcceptProposals && _hasFreeSpace;
 
     /// <summary>Begins a turn.</summary>
     public void BeginStep(StepTime time)
     {
-        _time = time;
+        _stepTime = time;
         Raft.Tick(Now);
     }
 
@@ -125,7 +126,7 @@ internal sealed class ReplicatedLog
         : null;
 
     /// <summary>Takes a command of a client; gives why not.</summary>
-    public Failure? Submit(SubmitInput submit) => _commands.Add(submit);
+    public Failure? SubmitCommand(SubmitInput submit) => _proposalQueue.Add(submit);
 
     /// <summary>Has another roster ordered, if this member leads and the one before it is in force.</summary>
     public bool TryProposeConfiguration(ClusterConfiguration configuration)
@@ -140,12 +141,12 @@ internal sealed class ReplicatedLog
     /// </summary>
     public Failure? EnqueueRead(ReadInput read) =>
         IsDiskStalled ? new Failure(FailureKind.Unavailable, DiskStalledMessage)
-        : !_reads.TryAdd(read)
+        : !_readQueue.TryAdd(read)
             ? new Failure(FailureKind.Unavailable, "Busy: too many reads wait at this member. Retry after a moment.")
         : null;
 
     /// <summary>Takes what another member says of the order, or of commands on their way.</summary>
-    public void Receive(MemberId from, PeerMessage message)
+    public void ReceivePeerMessage(MemberId from, PeerMessage message)
     {
         switch (message)
         {
@@ -156,7 +157,7 @@ internal sealed class ReplicatedLog
                 HandleForwardedCommands(from, forwarded);
                 break;
             case ForwardRejected rejection:
-                _commands.HandleRejection(rejection);
+                _proposalQueue.HandleRejection(rejection);
                 break;
         }
     }
@@ -167,11 +168,11 @@ internal sealed class ReplicatedLog
             from,
             status.ClusterTime,
             isFromLeader: from == Raft.Leader && status.Role == ConsensusRole.Leader,
-            _time
+            _stepTime
         );
 
     /// <summary>What to tell the others of that age.</summary>
-    public ClusterTimeReport CreateClusterTimeReport() => _clusterClock.CreateReport(_time, IsLeader);
+    public ClusterTimeReport CreateClusterTimeReport() => _clusterClock.CreateReport(_stepTime, IsLeader);
 
     public void OnPersisted(PersistedInput persisted)
     {
@@ -207,7 +208,7 @@ internal sealed class ReplicatedLog
             return false;
         }
 
-        _commands.CompleteFromSnapshot(installed.State, effects);
+        _proposalQueue.CompleteFromSnapshot(installed.State, effects);
         return true;
     }
 
@@ -217,7 +218,7 @@ internal sealed class ReplicatedLog
         UpdateClusterTime(state);
         BatchForwardedCommands(effects);
         SendCommands(effects);
-        _reads.RequestBarrier(Raft, Now);
+        _readQueue.RequestBarrier(Raft, Now);
     }
 
     /// <summary>Ends the first half of a turn: what is to be written, sent and applied.</summary>
@@ -227,12 +228,12 @@ internal sealed class ReplicatedLog
         var raftEffects = Raft.CollectEffects(diskIdle: true);
         foreach (var (to, message) in raftEffects.Messages)
         {
-            effects.Messages.Add((to, message));
+            effects.MessagesToSend.Add((to, message));
         }
 
         if (raftEffects.BatchToPersist is { } batch)
         {
-            metadata = metadata.WithClusterTime(_clusterClock.UpdateCheckpoint(_time));
+            metadata = metadata.WithClusterTime(_clusterClock.UpdateCheckpoint(_stepTime));
             effects.RecordToPersist = new LogRecord(batch, _incarnation, metadata);
             _flushStartedAt = Now;
         }
@@ -248,7 +249,7 @@ internal sealed class ReplicatedLog
     {
         if (IsLeader && term == Raft.Term)
         {
-            _admission.Open(term, state);
+            _commandAdmission.StartAdmitting(term, state);
             _groupCommit = new GroupCommit(Now);
             UpdateClusterTime(state);
         }
@@ -265,10 +266,10 @@ internal sealed class ReplicatedLog
         switch (applied.Outcome)
         {
             case ApplyOutcome.Applied:
-                _commands.Complete(applied.Origin.CommandNumber, applied.Result, Now, effects);
+                _proposalQueue.CompleteCommand(applied.Origin.CommandNumber, applied.Result, Now, effects);
                 break;
             case ApplyOutcome.OriginOutOfOrder:
-                _commands.ResendAll();
+                _proposalQueue.ResendAll();
                 break;
         }
     }
@@ -278,15 +279,15 @@ internal sealed class ReplicatedLog
     {
         foreach (var (ticket, index) in raftEffects.CompletedReadBarriers)
         {
-            _reads.OnBarrierConfirmed(ticket, index);
+            _readQueue.OnBarrierConfirmed(ticket, index);
         }
 
         foreach (var ticket in raftEffects.FailedReadBarriers)
         {
-            _reads.OnBarrierFailed(ticket);
+            _readQueue.OnBarrierFailed(ticket);
         }
 
-        _reads.OnApplied(appliedIndex, effects);
+        _readQueue.OnApplied(appliedIndex, effects);
     }
 
     /// <summary>Ends a turn; gives when the next one is wanted although nothing happens.</summary>
@@ -295,32 +296,32 @@ internal sealed class ReplicatedLog
         Raft.ClearEffects();
         if (IsDiskStalled)
         {
-            _commands.FailAll(DiskStalledMessage, effects); // What becomes of them is seen on other members first.
+            _proposalQueue.FailAll(DiskStalledMessage, effects); // What becomes of them is seen on other members first.
         }
 
-        _commands.CheckTimeouts(Now, effects);
-        _reads.CheckTimeouts(Now, effects);
+        _proposalQueue.CheckTimeouts(Now, effects);
+        _readQueue.CheckTimeouts(Now, effects);
         return GetNextStepTime();
     }
 
     /// <summary>Nobody gets an answer here any more.</summary>
-    public void FailAll(MemberEffects effects)
+    public void FailPendingRequests(MemberEffects effects)
     {
-        _commands.FailAll(Member.StoppingMessage, effects);
-        _reads.FailAll(effects);
+        _proposalQueue.FailAll(Member.StoppingMessage, effects);
+        _readQueue.FailAll(effects);
     }
 
     /// <summary>Once the state covers what earlier leaders ordered, the leader looks how old the cluster is.</summary>
     private void UpdateClusterTime(OrdoState state)
     {
-        if (!IsLeader || !_admission.IsOpen(Raft.Term))
+        if (!IsLeader || !_commandAdmission.IsAdmittingInTerm(Raft.Term))
         {
             return;
         }
 
         var wasKnown = _clusterClock.QuorumTimeMs > 0;
-        _clusterClock.UpdateQuorumTime(state.TimeMs, Raft.Voters, _time);
-        HasStatusUpdate |= !wasKnown && _clusterClock.QuorumTimeMs > 0; // The others take it over at once, whatever their clocks showed when they started.
+        _clusterClock.UpdateQuorumTime(state.TimeMs, Raft.Voters, _stepTime);
+        ShouldSendStatus |= !wasKnown && _clusterClock.QuorumTimeMs > 0; // The others take it over at once, whatever their clocks showed when they started.
     }
 
     private void HandleForwardedCommands(MemberId from, ForwardedCommands forwarded)
@@ -346,7 +347,7 @@ internal sealed class ReplicatedLog
             return;
         }
 
-        long waiting = _commands.WaitingCount;
+        long waiting = _proposalQueue.UnnumberedCount;
         foreach (var (_, forwarded) in _bufferedForwards)
         {
             waiting += forwarded.Commands.Count;
@@ -369,7 +370,7 @@ internal sealed class ReplicatedLog
         foreach (var (from, forwarded) in _bufferedForwards)
         {
             if (
-                _admission.Admit(
+                _commandAdmission.AdmitCommands(
                     Raft,
                     from,
                     forwarded,
@@ -379,7 +380,7 @@ internal sealed class ReplicatedLog
                 { } rejection
             )
             {
-                effects.Messages.Add((from, rejection));
+                effects.MessagesToSend.Add((from, rejection));
             }
         }
 
@@ -398,10 +399,10 @@ internal sealed class ReplicatedLog
         if (_lastKnownLeader != (Raft.Term, leader))
         {
             _lastKnownLeader = (Raft.Term, leader);
-            _commands.ResendAll();
+            _proposalQueue.ResendAll();
             _clusterClock.OnLeaderChanged();
             LeaderChanges++;
-            HasStatusUpdate = true; // The new leader waits to hear how old the cluster is.
+            ShouldSendStatus = true; // The new leader waits to hear how old the cluster is.
         }
 
         if (leader == _self)
@@ -411,10 +412,10 @@ internal sealed class ReplicatedLog
         }
 
         _bufferedForwards.Clear();
-        _commands.AssignNumbers(_time.UnixMs);
-        while (_commands.TakeUnsentBatch(Now) is { } batch)
+        _proposalQueue.AssignCommandNumbers(_stepTime.UnixMs);
+        while (_proposalQueue.TakeUnsentBatch(Now) is { } batch)
         {
-            effects.Messages.Add((leader, batch));
+            effects.MessagesToSend.Add((leader, batch));
         }
     }
 
@@ -425,14 +426,21 @@ internal sealed class ReplicatedLog
             return;
         }
 
-        _commands.AssignNumbers(_time.UnixMs);
-        while (_commands.TakeUnsentBatch(Now) is { } batch)
+        _proposalQueue.AssignCommandNumbers(_stepTime.UnixMs);
+        while (_proposalQueue.TakeUnsentBatch(Now) is { } batch)
         {
             if (
-                _admission.Admit(Raft, _self, batch, _clusterClock.QuorumTimeMs, rejectionReason: null) is { } rejection
+                _commandAdmission.AdmitCommands(
+                    Raft,
+                    _self,
+                    batch,
+                    _clusterClock.QuorumTimeMs,
+                    rejectionReason: null
+                ) is
+                { } rejection
             )
             {
-                _commands.HandleRejection(rejection);
+                _proposalQueue.HandleRejection(rejection);
                 return;
             }
         }
@@ -440,14 +448,14 @@ internal sealed class ReplicatedLog
 
     private Instant GetNextStepTime()
     {
-        var canSend = !IsLeader && !Raft.Leader.IsNone && _commands.HasUnsent;
-        var canSubmit = CanAcceptCommands && _commands.WaitingCount + _bufferedForwards.Count > 0;
-        if (canSend || (canSubmit && !_isBatching) || _reads.CanRequestBarrier(Raft))
+        var canSend = !IsLeader && !Raft.Leader.IsNone && _proposalQueue.HasUnsent;
+        var canSubmit = CanAcceptCommands && _proposalQueue.UnnumberedCount + _bufferedForwards.Count > 0;
+        if (canSend || (canSubmit && !_isBatching) || _readQueue.CanRequestBarrier(Raft))
         {
             return Now;
         }
 
-        var timer = Instant.Min(Raft.NextTickAt, Instant.Min(_commands.NextTimer, _reads.NextTimer));
+        var timer = Instant.Min(Raft.NextTickAt, Instant.Min(_proposalQueue.NextTimeoutAt, _readQueue.NextTimeoutAt));
         return _isBatching ? Instant.Min(timer, _groupCommit.Deadline) : timer;
     }
 }

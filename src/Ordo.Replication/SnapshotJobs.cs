@@ -22,7 +22,7 @@ public sealed class SnapshotJobs(
     {
         if (effects.SnapshotToSave is { } snapshot)
         {
-            yield return () => Save(snapshot);
+            yield return () => SaveSnapshot(snapshot);
         }
 
         foreach (var part in effects.SnapshotPartsToWrite)
@@ -41,14 +41,15 @@ public sealed class SnapshotJobs(
             _isScrubbing = true;
             yield return () =>
             {
-                RunRead(storage.Scrub);
+                ReadOrReportCorruption(storage.Scrub);
                 _isScrubbing = false;
             };
         }
 
         foreach (var (to, offset) in effects.SnapshotPartsToRead)
         {
-            yield return () => RunRead(() => report(new SnapshotPartReadInput(to, storage.ReadSnapshotPart(offset))));
+            yield return () =>
+                ReadOrReportCorruption(() => report(new SnapshotPartReadInput(to, storage.ReadSnapshotPart(offset))));
         }
 
         if (effects.ShouldCloseSnapshot)
@@ -58,14 +59,14 @@ public sealed class SnapshotJobs(
 
         if (effects.ShouldOpenSnapshot)
         {
-            yield return () => RunRead(() => report(new SnapshotOpenedInput(storage.OpenSnapshot())));
+            yield return () => ReadOrReportCorruption(() => report(new SnapshotOpenedInput(storage.OpenSnapshot())));
         }
     }
 
     /// <summary>
     /// What is damaged is told: the member has it in memory, and whoever waits for it gets the next snapshot.
     /// </summary>
-    private void RunRead(Action read)
+    private void ReadOrReportCorruption(Action read)
     {
         try
         {
@@ -77,7 +78,7 @@ public sealed class SnapshotJobs(
         }
     }
 
-    private void Save(SnapshotToSave snapshot)
+    private void SaveSnapshot(SnapshotToSave snapshot)
     {
         try
         {

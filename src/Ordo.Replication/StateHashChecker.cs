@@ -15,8 +15,8 @@ internal sealed class StateHashChecker
     private static readonly LogIndex NoPendingCheck = new(long.MaxValue);
 
     private readonly Dictionary<MemberId, (LogIndex AppliedIndex, StateHash Hash)> _pendingHashes = [];
-    private readonly HashSet<MemberId> _matching = [];
-    private readonly HashSet<MemberId> _mismatching = [];
+    private readonly HashSet<MemberId> _matchingPeers = [];
+    private readonly HashSet<MemberId> _mismatchingPeers = [];
     private LogIndex _nextCheckIndex = NoPendingCheck;
 
     /// <summary>How many members are heard here: those who vote, or all where none does.</summary>
@@ -39,8 +39,8 @@ internal sealed class StateHashChecker
     public void RemovePeer(MemberId member)
     {
         _pendingHashes.Remove(member);
-        _matching.Remove(member);
-        _mismatching.Remove(member);
+        _matchingPeers.Remove(member);
+        _mismatchingPeers.Remove(member);
     }
 
     public void OnApplied(LogIndex localIndex, OrdoState state)
@@ -74,16 +74,16 @@ internal sealed class StateHashChecker
     {
         if (hash == state.Hash)
         {
-            _matching.Add(from);
-            _mismatching.Remove(from);
+            _matchingPeers.Add(from);
+            _mismatchingPeers.Remove(from);
             return;
         }
 
-        _matching.Remove(from);
-        if (!_mismatching.Add(from) && 2 * (1 + _matching.Count) <= MemberCount)
+        _matchingPeers.Remove(from);
+        if (!_mismatchingPeers.Add(from) && 2 * (1 + _matchingPeers.Count) <= MemberCount)
         {
             throw new StateCorruptException(
-                $"After entry {localIndex} the state of this member is not that of member {string.Join(" and ", _mismatching.Select(member => member.Value).Order())}, and no majority is known to agree with it. "
+                $"After entry {localIndex} the state of this member is not that of member {string.Join(" and ", _mismatchingPeers.Select(member => member.Value).Order())}, and no majority is known to agree with it. "
                     + "Start it again: it recovers from its snapshot and its log. If it says this once more, members have ordered different things: see docs/OPERATIONS.md, \"Never restore a directory\"."
             );
         }

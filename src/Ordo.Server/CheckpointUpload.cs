@@ -6,7 +6,7 @@ namespace Ordo.Server;
 
 /// <summary>Brings a checkpoint into a topic part by part: whoever the face is, it holds one part at most.</summary>
 /// <remarks>Each call tells what became of the command that it had ordered last. Behind a failure the upload is over,
-/// and nothing of it counts: only <see cref="SealAsync"/> makes it a checkpoint.</remarks>
+/// and nothing of it counts: only <see cref="CommitAsync"/> makes it a checkpoint.</remarks>
 internal sealed class CheckpointUpload(MemberHost member, Principal principal, string topic, TimeSpan deadline)
 {
     private readonly ulong _uploadId = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
@@ -33,7 +33,7 @@ internal sealed class CheckpointUpload(MemberHost member, Principal principal, s
     }
 
     /// <summary>Makes what was added the state that stands for all messages up to an offset.</summary>
-    public async Task<CommandOutcome> SealAsync(long offset, ulong topicId)
+    public async Task<CommandOutcome> CommitAsync(long offset, ulong topicId)
     {
         if (_bufferedBytes > 0 || _partCount == 0)
         {

@@ -37,9 +37,9 @@ internal sealed partial class ConnectionLimiter(
     }
 
     /// <summary>
-    /// Counts a connection in, and refuses it when it is one too many; <see cref="Exit"/> follows each call.
+    /// Counts a connection in, and refuses it when it is one too many; <see cref="ReleaseSlot"/> follows each call.
     /// </summary>
-    public bool TryEnter()
+    public bool TryAcquireSlot()
     {
         if (Interlocked.Increment(ref _openCount) <= getLimit())
         {
@@ -50,7 +50,7 @@ internal sealed partial class ConnectionLimiter(
         return false;
     }
 
-    public void Exit() => Interlocked.Decrement(ref _openCount);
+    public void ReleaseSlot() => Interlocked.Decrement(ref _openCount);
 
     [LoggerMessage(
         EventId = 30,

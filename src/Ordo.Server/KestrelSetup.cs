@@ -66,7 +66,7 @@ internal static class KestrelSetup
             return;
         }
 
-        var tlsHandoff = new HandoffEndPoint(port);
+        var tlsHandoff = new Http2HandoffEndPoint(port);
         kestrel.Listen(tlsHandoff, listen =>
         {
             listen.UseHttps(certificate.CreateHandshakeOptions(membersOnly: true));

@@ -19,7 +19,7 @@ internal static class MemberHostFactory
         try
         {
             var host = MemberHost.Open(ToHostOptions(options), loggerFactory);
-            new DiskMetrics(options.DataDirectory).Register(host.Metrics.Meter);
+            new DiskMetrics(options.DataDirectory).RegisterInstruments(host.Metrics.Meter);
             return host;
         }
         catch (MemberStartException failure)

@@ -26,7 +26,7 @@ internal sealed class MemberWebHost(
     MemberHost host,
     OrdoMemberOptions options,
     IPAddress address,
-    PortLimits limits,
+    ConnectionLimits limits,
     MetricsHistory history,
     ILogger log
 ) : IAsyncDisposable
@@ -50,8 +50,12 @@ internal sealed class MemberWebHost(
         string otlpEndpoint = ""
     )
     {
-        var portLimits = new PortLimits(options, loggerFactory, FileDescriptorBudget.Current);
-        var apiPort = new MultiProtocolPort(portLimits.ApiLimiter, portLimits.PendingLimiter, TimeProvider.System);
+        var portLimits = new ConnectionLimits(options, loggerFactory, FileDescriptorBudget.Current);
+        var apiPort = new MultiProtocolPort(
+            portLimits.ApiLimiter,
+            portLimits.PendingConnectionLimiter,
+            TimeProvider.System
+        );
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton(loggerFactory);
         builder.Services.AddSingleton<IHostLifetime, NoopHostLifetime>();
@@ -70,7 +74,7 @@ internal sealed class MemberWebHost(
         builder.WebHost.UseSockets(sockets =>
         {
             sockets.WaitForDataBeforeAllocatingBuffer = false;
-            sockets.MaxReadBufferSize = PortLimits.ReadAheadBytes;
+            sockets.MaxReadBufferSize = ConnectionLimits.ReadAheadBytes;
         });
         MultiProtocolPort.AddServices(builder.Services);
         GrpcServices.AddServices(builder.Services, host, options);
@@ -80,7 +84,7 @@ internal sealed class MemberWebHost(
         var app = builder.Build();
         ConfigurePipeline(app, host, options);
         var history = new MetricsHistory(host.Metrics.Meter, TimeProvider.System);
-        history.Map(app);
+        history.MapEndpoint(app);
         return new MemberWebHost(
             app,
             host,
@@ -113,7 +117,7 @@ internal sealed class MemberWebHost(
     /// <summary>
     /// Ends every stream once what it took is answered: before the member stops, so that clients read the end first.
     /// </summary>
-    public void EndStreams() => _lifetime.StopApplication();
+    public void EndStreamingCalls() => _lifetime.StopApplication();
 
     public async Task StopAsync()
     {
@@ -130,7 +134,7 @@ internal sealed class MemberWebHost(
     }
 
     private static void RegisterMetrics(
-        PortLimits limits,
+        ConnectionLimits limits,
         MultiProtocolPort apiPort,
         ServerCertificate? certificate,
         Meter meter
@@ -153,7 +157,7 @@ internal sealed class MemberWebHost(
         );
         meter.CreateObservableCounter(
             "ordo.connections.timed_out",
-            () => apiPort.TimedOutCount,
+            () => apiPort.DetectionTimeoutCount,
             description: "Connections to the API port closed because they did not begin to speak in time."
         );
     }
@@ -167,7 +171,7 @@ internal sealed class MemberWebHost(
         BrowserPolicyMiddleware.Use(app, options);
         var throttle = app.Services.GetRequiredService<AuthenticationThrottle>();
         new AuthenticationMiddleware(host, options.FirstAdminToken, options.RequestDeadline, throttle).Use(app);
-        ReservingBodyReader.Use(app, app.Services.GetRequiredService<RequestMemoryLimiter>());
+        MemoryLimitedBodyReader.Use(app, app.Services.GetRequiredService<RequestMemoryLimiter>());
         UnmatchedRouteMiddleware.Use(app);
         RequestParameterValidator.Use(app);
         new NextIdsEndpoint(frontEnd).Map(app);
@@ -187,8 +191,8 @@ internal sealed class MemberWebHost(
         new FenceReleaseEndpoints(frontEnd).Map(app);
         new HealthEndpoints(frontEnd).Map(app);
         MetricsEndpoint.Map(app);
-        StatusPage.Map(app);
-        GrpcServices.Map(app);
+        StatusPage.MapEndpoints(app);
+        GrpcServices.MapEndpoints(app);
         app.MapOpenApi().AllowUnauthenticated();
     }
 }

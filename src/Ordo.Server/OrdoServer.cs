@@ -92,7 +92,7 @@ internal sealed class OrdoServer : IAsyncDisposable
     /// </summary>
     public async Task StopAsync()
     {
-        _webHost.EndStreams();
+        _webHost.EndStreamingCalls();
         await _host.StopAsync();
         await _webHost.StopAsync();
     }

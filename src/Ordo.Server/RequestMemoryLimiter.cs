@@ -16,7 +16,7 @@ internal sealed class RequestMemoryLimiter(long maxBytes)
     /// <summary>A body up to this size uses less memory than its connection, so it needs no reservation.</summary>
     public const int SmallBodyBytes = 16 * 1024;
 
-    public static readonly Problem BusyProblem = Problem.Unavailable(
+    public static readonly HttpProblem BusyProblem = HttpProblem.Unavailable(
         "unavailable",
         "Busy: too many large requests are in progress at this member. Retry after a moment."
     );
@@ -28,7 +28,7 @@ internal sealed class RequestMemoryLimiter(long maxBytes)
     private long _reservedBytes;
 
     /// <summary>Reserves memory until the request ends. Returns the error if there is not enough.</summary>
-    public static Problem? Reserve(HttpContext context, long bytes)
+    public static HttpProblem? Reserve(HttpContext context, long bytes)
     {
         if (bytes <= SmallBodyBytes)
         {
@@ -36,7 +36,7 @@ internal sealed class RequestMemoryLimiter(long maxBytes)
         }
 
         var memory = context.RequestServices.GetRequiredService<RequestMemoryLimiter>();
-        if (memory.TryReserve(Caller.From(context).User, bytes) is not { } reservation)
+        if (memory.TryReserve(Caller.FromHttpContext(context).User, bytes) is not { } reservation)
         {
             return BusyProblem;
         }
@@ -61,7 +61,7 @@ internal sealed class RequestMemoryLimiter(long maxBytes)
         var memory = context.RequestServices.GetRequiredService<RequestMemoryLimiter>();
         while (true)
         {
-            if (memory.TryReserve(Caller.From(context).User, bytes) is { } reservation)
+            if (memory.TryReserve(Caller.FromHttpContext(context).User, bytes) is { } reservation)
             {
                 return reservation;
             }

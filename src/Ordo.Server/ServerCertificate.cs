@@ -13,23 +13,23 @@ namespace Ordo.Server;
 internal sealed partial class ServerCertificate
 {
     /// <summary>The pause after a failed reload. Without it, every handshake would parse the files again.</summary>
-    internal static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
+    internal static readonly TimeSpan ReloadRetryInterval = TimeSpan.FromSeconds(1);
 
-    private readonly TlsFiles _files;
+    private readonly TlsFilePaths _files;
     private readonly ILogger _log;
     private readonly TimeProvider _time;
     private readonly Lock _lock = new();
-    private string _loadedVersion;
-    private string? _failedVersion;
+    private string _loadedFilesVersion;
+    private string? _failedFilesVersion;
     private long _failedAt;
     private MemberCertificates _current;
 
-    private ServerCertificate(TlsFiles files, ILogger log, TimeProvider time)
+    private ServerCertificate(TlsFilePaths files, ILogger log, TimeProvider time)
     {
         (_files, _log, _time) = (files, log, time);
 
         // The version comes first, so that a change during the read causes a reload.
-        _loadedVersion = GetFilesVersion(files);
+        _loadedFilesVersion = GetFilesVersion(files);
         _current = LoadCertificates(files, time.GetUtcNow());
     }
 
@@ -39,7 +39,7 @@ internal sealed partial class ServerCertificate
     /// <summary>
     /// The certificates for a new connection. If changed files cannot be loaded, the old certificates stay in use and
     /// the error is logged once. The cause may be temporary, so the reload is repeated after
-    /// <see cref="RetryInterval"/>, or as soon as the files change again.
+    /// <see cref="ReloadRetryInterval"/>, or as soon as the files change again.
     /// </summary>
     public MemberCertificates Current
     {
@@ -48,8 +48,9 @@ internal sealed partial class ServerCertificate
             lock (_lock)
             {
                 var version = GetFilesVersion(_files);
-                var failedRecently = version == _failedVersion && _time.GetElapsedTime(_failedAt) < RetryInterval;
-                if (version != _loadedVersion && !failedRecently)
+                var failedRecently =
+                    version == _failedFilesVersion && _time.GetElapsedTime(_failedAt) < ReloadRetryInterval;
+                if (version != _loadedFilesVersion && !failedRecently)
                 {
                     Reload(version);
                 }
@@ -60,7 +61,11 @@ internal sealed partial class ServerCertificate
     }
 
     /// <summary>Reads and checks the files; null when there are none, which is no TLS.</summary>
-    public static ServerCertificate? Load(TlsFiles files, ILoggerFactory loggerFactory, TimeProvider? time = null) =>
+    public static ServerCertificate? Load(
+        TlsFilePaths files,
+        ILoggerFactory loggerFactory,
+        TimeProvider? time = null
+    ) =>
         files.Certificate.Length == 0
             ? null
             : new(files, loggerFactory.CreateLogger<ServerCertificate>(), time ?? TimeProvider.System);
@@ -76,21 +81,21 @@ internal sealed partial class ServerCertificate
         {
             // Handshakes in progress may still use the old certificate, so it is left to the garbage collector.
             _current = LoadCertificates(_files, _time.GetUtcNow());
-            (_loadedVersion, _failedVersion) = (version, null);
+            (_loadedFilesVersion, _failedFilesVersion) = (version, null);
             LogReloaded(_files.Certificate);
         }
         catch (Exception failure) when (failure is ServerStartException or CryptographicException)
         {
-            if (version != _failedVersion)
+            if (version != _failedFilesVersion)
             {
                 LogReloadFailed(failure.Message);
             }
 
-            (_failedVersion, _failedAt) = (version, _time.GetTimestamp());
+            (_failedFilesVersion, _failedAt) = (version, _time.GetTimestamp());
         }
     }
 
-    private static MemberCertificates LoadCertificates(TlsFiles files, DateTimeOffset now)
+    private static MemberCertificates LoadCertificates(TlsFilePaths files, DateTimeOffset now)
     {
         var certificates = ReadFile(Settings.TlsCertificate, files.Certificate);
         var key = ReadFile(Settings.TlsKey, files.Key);
@@ -142,7 +147,7 @@ internal sealed partial class ServerCertificate
     }
 
     /// <summary>Returns a text that changes whenever one of the files does.</summary>
-    private static string GetFilesVersion(TlsFiles files) =>
+    private static string GetFilesVersion(TlsFilePaths files) =>
         $"{GetWriteTime(files.Certificate)} {GetWriteTime(files.Key)} {GetWriteTime(files.Ca)}";
 
     /// <summary>Follows links, because a mounted secret changes by its link. Returns 0 for no file.</summary>
@@ -165,7 +170,7 @@ internal sealed partial class ServerCertificate
     }
 
     /// <summary>.NET cannot use Ed25519 or Ed448 keys for TLS, and reports them as if the key did not match.</summary>
-    private static void EnsureSupportedKeyType(X509Certificate2 leaf, TlsFiles files)
+    private static void EnsureSupportedKeyType(X509Certificate2 leaf, TlsFilePaths files)
     {
         const string ed25519 = "1.3.101.112"; // RFC 8410, section 3.
         const string ed448 = "1.3.101.113";
@@ -179,7 +184,7 @@ internal sealed partial class ServerCertificate
         }
     }
 
-    private static void EnsureWithinValidityPeriod(X509Certificate2 leaf, TlsFiles files, DateTimeOffset now)
+    private static void EnsureWithinValidityPeriod(X509Certificate2 leaf, TlsFilePaths files, DateTimeOffset now)
     {
         var (notBefore, notAfter) = (new DateTimeOffset(leaf.NotBefore), new DateTimeOffset(leaf.NotAfter));
         if (now < notBefore || now >= notAfter)

@@ -12,7 +12,7 @@ internal static class ServerLogging
     /// <summary>
     /// Loggers for one or more members; changes of role are logged from <see cref="LogLevel.Warning"/> on.
     /// </summary>
-    public static ILoggerFactory Create(LogLevel minLevel) =>
+    public static ILoggerFactory CreateLoggerFactory(LogLevel minLevel) =>
         LoggerFactory.Create(logging =>
         {
             logging.SetMinimumLevel(minLevel);

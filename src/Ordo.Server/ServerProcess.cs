@@ -44,7 +44,7 @@ internal static class ServerProcess
         CancellationToken stop
     )
     {
-        using var loggerFactory = ServerLogging.Create(options.LogLevel);
+        using var loggerFactory = ServerLogging.CreateLoggerFactory(options.LogLevel);
         var stopRequested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, RequestStop);
         using var interrupt = PosixSignalRegistration.Create(

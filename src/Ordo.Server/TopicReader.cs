@@ -19,9 +19,9 @@ internal sealed class TopicReader(
     public string Topic => topic;
 
     /// <summary>Whether a read from the start waits for a topic that does not exist yet.</summary>
-    public bool WaitsForTopic { get; init; }
+    public bool WaitsForTopicCreation { get; init; }
 
-    private TopicCursor _next = from;
+    private TopicCursor _nextCursor = from;
     private bool _hasRead = hasRead;
 
     /// <summary>The next messages, as soon as there are some; or why there will be none.</summary>
@@ -41,7 +41,7 @@ internal sealed class TopicReader(
         );
         if (outcome.Value is { } page)
         {
-            (_next, _hasRead) = (page.NextCursor, true);
+            (_nextCursor, _hasRead) = (page.NextCursor, true);
         }
 
         return outcome;
@@ -50,7 +50,9 @@ internal sealed class TopicReader(
     /// <summary>Runs on the event loop, and again after each change of the topic while it returns null.</summary>
     private TopicPage? ReadPage(TopicTable topics, int limit)
     {
-        _next = topics.BindCursor(topic, _next);
-        return WaitsForTopic && _next.IsStartOfAnyTopic ? null : topics.Read(topic, _next, limit);
+        _nextCursor = topics.BindCursorToTopicId(topic, _nextCursor);
+        return WaitsForTopicCreation && _nextCursor.IsStartOfAnyTopic
+            ? null
+            : topics.ReadPage(topic, _nextCursor, limit);
     }
 }

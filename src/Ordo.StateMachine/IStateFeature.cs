@@ -13,7 +13,7 @@ namespace Ordo.StateMachine;
 internal interface IStateFeature
 {
     /// <summary>Executes one of its commands, whose fields are sound. A refusal changes nothing.</summary>
-    CommandResult Execute(in EncodedCommand command, CommandContext context);
+    CommandResult ExecuteCommand(in EncodedCommand command, CommandContext context);
 
     /// <summary>
     /// Lets a few of the things go whose time has come, before each command: the same ones on every member.
@@ -27,12 +27,17 @@ internal interface IStateFeature
     bool TryFindStoredResult(Command command, ulong digest, long timeMs, out CommandResult result);
 
     /// <summary>Adds its records as they are now; another thread writes them while the state goes on.</summary>
-    void Capture(ICollection<ISnapshotSection> sections);
+    void CaptureSnapshot(ICollection<ISnapshotSection> sections);
 
     /// <summary>
     /// Takes a record out of an image. False: it does not fit to those before; null: it belongs to another feature.
     /// </summary>
-    bool? TryLoad(RecordKind kind, ref ByteReader fields, ReadOnlySpan<byte> record, CommandContext context);
+    bool? TryLoadSnapshotRecord(
+        RecordKind kind,
+        ref ByteReader fields,
+        ReadOnlySpan<byte> record,
+        CommandContext context
+    );
 }
 
 /// <summary>Records that stand together in an image.</summary>

@@ -13,45 +13,45 @@ public sealed class OrdoState
 {
     private readonly ContentHash _contentHash = new();
     private readonly ByteWriter _scratch = new();
-    private readonly OriginTable _origins;
-    private readonly IdempotencyKeyStore _keys;
-    private readonly IStateFeature[] _features; // By the kinds of their commands.
-    private ApplyProgressRow _progress;
-    private ConfigurationRow? _configuration;
+    private readonly CommandDeduplicationTable _commandDeduplication;
+    private readonly IdempotencyKeyStore _idempotencyKeys;
+    private readonly IStateFeature[] _featureModules; // By the kinds of their commands.
+    private ApplyProgressRow _applyProgress;
+    private ClusterConfigurationRow? _clusterConfiguration;
 
     public OrdoState()
         : this(StateLimits.Default) { }
 
     internal OrdoState(StateLimits limits)
     {
-        _origins = new OriginTable(_contentHash);
+        _commandDeduplication = new CommandDeduplicationTable(_contentHash);
         Quotas = new QuotaTable(_contentHash, limits);
-        _keys = new IdempotencyKeyStore(_contentHash, limits, Quotas);
-        Sequences = new SequenceTable(_contentHash, limits, Quotas, _keys);
+        _idempotencyKeys = new IdempotencyKeyStore(_contentHash, limits, Quotas);
+        Sequences = new SequenceTable(_contentHash, limits, Quotas, _idempotencyKeys);
         Sessions = new SessionTable(_contentHash, limits, Quotas);
-        Level = new FeatureLevel(_contentHash);
-        Topics = new TopicTable(_contentHash, limits, Quotas, _keys, ChangedTopics);
+        ClusterFeatureLevel = new FeatureLevel(_contentHash);
+        Topics = new TopicTable(_contentHash, limits, Quotas, _idempotencyKeys, ChangedTopics);
         Access = new AccessTable(_contentHash, Sessions);
-        Sequences.Registers = Registers = new RegisterTable(_contentHash, limits, Quotas, _keys, Sequences);
-        _features = [Sequences, Sessions, Level, Topics, Access, Registers, Quotas];
-        _contentHash.Add(_progress);
+        Sequences.Registers = Registers = new RegisterTable(_contentHash, limits, Quotas, _idempotencyKeys, Sequences);
+        _featureModules = [Sequences, Sessions, ClusterFeatureLevel, Topics, Access, Registers, Quotas];
+        _contentHash.Add(_applyProgress);
     }
 
     /// <summary>
     /// How many commands were applied, failed ones included; dropped origins do not count (PROMISES 2).
     /// </summary>
-    public ulong Position => _progress.Position;
+    public ulong Position => _applyProgress.Position;
 
     /// <summary>The ordered time: the highest time stamp applied, in unix milliseconds.</summary>
-    public long TimeMs => _progress.TimeMs;
+    public long TimeMs => _applyProgress.TimeMs;
 
-    public StateHash Hash => new(_contentHash.Value, _progress.ChainHash);
+    public StateHash Hash => new(_contentHash.Value, _applyProgress.ChainHash);
 
     public SequenceTable Sequences { get; }
 
     public SessionTable Sessions { get; }
 
-    public FeatureLevel Level { get; }
+    public FeatureLevel ClusterFeatureLevel { get; }
 
     public TopicTable Topics { get; }
 
@@ -61,14 +61,14 @@ public sealed class OrdoState
 
     public QuotaTable Quotas { get; }
 
-    /// <summary>Who takes part, as <see cref="ApplyConfiguration"/> was last told; empty while that never changed.</summary>
-    public ReadOnlyMemory<byte> EncodedConfiguration => _configuration?.Bytes ?? default;
+    /// <summary>Who takes part, as <see cref="ApplyClusterConfiguration"/> was last told; empty while that never changed.</summary>
+    public ReadOnlyMemory<byte> EncodedClusterConfiguration => _clusterConfiguration?.Bytes ?? default;
 
     /// <summary>The names of what commands changed that somebody may wait for; whoever wakes them empties it.</summary>
     public HashSet<string> ChangedTopics { get; } = [];
 
     /// <summary>How many keys are held, those included that have expired and are not swept yet.</summary>
-    public int IdempotencyKeyCount => _keys.Count;
+    public int IdempotencyKeyCount => _idempotencyKeys.Count;
 
     /// <summary>Applies one delivered command. What it changes depends on the state and these bytes alone.</summary>
     /// <exception cref="MalformedCommandException">
@@ -81,29 +81,32 @@ public sealed class OrdoState
             throw new MalformedCommandException(Position, envelope.Length);
         }
 
-        var outcome = _origins.Classify(command.Header.Origin);
+        var outcome = _commandDeduplication.ClassifyCommand(command.Header.Origin);
         if (outcome != ApplyOutcome.Applied)
         {
             return new ApplyResult(outcome, command.Header.Origin, default, IssuedIdCount: 0, PublishedMessageCount: 0);
         }
 
-        _origins.RecordApplied(command.Header.Origin);
-        var context = new CommandContext(_progress.Position + 1, Math.Max(_progress.TimeMs, command.Header.TimeMs));
-        _keys.RemoveExpired(context.TimeMs);
-        foreach (var feature in _features)
+        _commandDeduplication.RecordApplied(command.Header.Origin);
+        var context = new CommandContext(
+            _applyProgress.Position + 1,
+            Math.Max(_applyProgress.TimeMs, command.Header.TimeMs)
+        );
+        _idempotencyKeys.RemoveExpired(context.TimeMs);
+        foreach (var feature in _featureModules)
         {
             feature.RemoveExpired(context.TimeMs);
         }
 
         var result = AuthorizeAndExecute(command, context);
         _contentHash.Replace(
-            ref _progress,
+            ref _applyProgress,
             new ApplyProgressRow(context.Position, context.TimeMs, ComputeChainHash(result))
         );
         var isNew = result is { Status: CommandStatus.Ok, IsReplayed: false };
         var idCount =
             isNew && command.Kind is CommandKind.NextIds or CommandKind.IssueNumbers
-                ? ((result.LastValue - result.FirstValue) / result.Step) + 1
+                ? ((result.LastValue - result.FirstValue) / result.SequenceStep) + 1
                 : 0;
         var messageCount = isNew && command.Kind == CommandKind.Publish ? result.LastValue - result.FirstValue + 1 : 0;
         return new ApplyResult(ApplyOutcome.Applied, command.Header.Origin, result, (int)idCount, (int)messageCount);
@@ -112,15 +115,15 @@ public sealed class OrdoState
     /// <summary>
     /// Other members take part from here on. It counts as a command, and raises the feature level to its own.
     /// </summary>
-    public void ApplyConfiguration(ReadOnlySpan<byte> configuration)
+    public void ApplyClusterConfiguration(ReadOnlySpan<byte> configuration)
     {
-        Level.Raise(FeatureLevel.MembershipChanges);
-        SetConfiguration(configuration);
+        ClusterFeatureLevel.Raise(FeatureLevel.MembershipChanges);
+        SetClusterConfiguration(configuration);
         _contentHash.Replace(
-            ref _progress,
+            ref _applyProgress,
             new ApplyProgressRow(
-                _progress.Position + 1,
-                _progress.TimeMs,
+                _applyProgress.Position + 1,
+                _applyProgress.TimeMs,
                 ComputeChainHash(CommandResult.FromStatus(CommandStatus.Ok))
             )
         );
@@ -138,13 +141,13 @@ public sealed class OrdoState
     {
         const int positionsPerSecond = 1 << 20; // More than a cluster orders. In 2250 it comes to 2^53, which programs without whole numbers know exactly.
         var position = Math.Max((ulong)(nowMs / 1000) * positionsPerSecond, Position + positionsPerSecond);
-        _origins.Clear();
+        _commandDeduplication.Clear();
         Sessions.Clear();
-        Topics.RegenerateIds(position - (ulong)Topics.Count, nowMs);
+        Topics.RegenerateTopicIds(position - (ulong)Topics.Count, nowMs);
         Sequences.FenceAll(TimeMs);
-        Level.Raise(FeatureLevel.Restores);
-        SetConfiguration(configuration);
-        _contentHash.Replace(ref _progress, _progress with { Position = position });
+        ClusterFeatureLevel.Raise(FeatureLevel.Restores);
+        SetClusterConfiguration(configuration);
+        _contentHash.Replace(ref _applyProgress, _applyProgress with { Position = position });
     }
 
     /// <summary>
@@ -167,16 +170,21 @@ public sealed class OrdoState
     /// Finds, by session or key, what a request got whose effect came in a snapshot. False: unknown here (PROMISES 12).
     /// </summary>
     /// <remarks>A principal finds only the responses that it could also get by repeating the request now.</remarks>
-    public bool TryFindResult(SessionRequestId? session, Command command, Principal principal, out CommandResult result)
+    public bool TryFindStoredResult(
+        SessionRequestId? session,
+        Command command,
+        Principal principal,
+        out CommandResult result
+    )
     {
-        var (permission, name) = CommandPermissions.GetRequired(command);
+        var (permission, name) = CommandPermissions.GetRequiredPermissionAndTarget(command);
         if (!Access.TryResolveUser(principal, out var user) || user?.HasPermission(permission, name) == false)
         {
             result = default;
             return false;
         }
 
-        var digest = ComputeDigest(command);
+        var digest = ComputeCommandDigest(command);
         var context = new CommandContext(Position, TimeMs, user);
         if (
             session is { } request
@@ -189,13 +197,13 @@ public sealed class OrdoState
             return true;
         }
 
-        return _features[(int)command.Kind >> 4].TryFindStoredResult(command, digest, TimeMs, out result);
+        return _featureModules[(int)command.Kind >> 4].TryFindStoredResult(command, digest, TimeMs, out result);
     }
 
     /// <summary>The boot and number of the last command applied of a member; both 0 when there was none.</summary>
-    public (ulong Incarnation, ulong Number) GetLastApplied(MemberId member)
+    public (ulong Incarnation, ulong Number) GetLastAppliedCommand(MemberId member)
     {
-        var row = _origins.GetLastApplied(member);
+        var row = _commandDeduplication.GetLastApplied(member);
         return (row.Incarnation, row.CommandNumber);
     }
 
@@ -205,37 +213,42 @@ public sealed class OrdoState
     public StateSnapshot CreateSnapshot()
     {
         var sections = new List<ISnapshotSection>();
-        foreach (var feature in _features)
+        foreach (var feature in _featureModules)
         {
-            feature.Capture(sections);
+            feature.CaptureSnapshot(sections);
         }
 
-        if (_configuration is { } configuration)
+        if (_clusterConfiguration is { } configuration)
         {
-            sections.Add(new ConfigurationSnapshotSection(configuration));
+            sections.Add(new ClusterConfigurationSnapshotSection(configuration));
         }
 
-        return new StateSnapshot(Hash, _progress, _origins.Capture(), sections);
+        return new StateSnapshot(Hash, _applyProgress, _commandDeduplication.CaptureSnapshot(), sections);
     }
 
     /// <summary>Takes one record out of an image; false when it does not fit to those before.</summary>
-    internal bool TryLoad(RecordKind kind, ref ByteReader fields, ReadOnlySpan<byte> record)
+    internal bool TryLoadSnapshotRecord(RecordKind kind, ref ByteReader fields, ReadOnlySpan<byte> record)
     {
         switch (kind)
         {
             case RecordKind.ApplyProgress:
-                _contentHash.Replace(ref _progress, ApplyProgressRow.Read(ref fields));
+                _contentHash.Replace(ref _applyProgress, ApplyProgressRow.Read(ref fields));
                 return true;
             case RecordKind.Origin:
-                return OriginRow.Read(ref fields) is var origin && !fields.HasFailed && _origins.TryLoad(origin);
+                return LastAppliedCommandRow.Read(ref fields) is var origin
+                    && !fields.HasFailed
+                    && _commandDeduplication.TryLoadSnapshotRecord(origin);
             case RecordKind.ClusterConfiguration:
-                var isFirst = _configuration is null;
-                SetConfiguration(fields.ReadBytes(fields.Remaining));
+                var isFirst = _clusterConfiguration is null;
+                SetClusterConfiguration(fields.ReadBytes(fields.Remaining));
                 return isFirst;
             default:
-                foreach (var feature in _features)
+                foreach (var feature in _featureModules)
                 {
-                    if (feature.TryLoad(kind, ref fields, record, new CommandContext(Position, TimeMs)) is { } isValid)
+                    if (
+                        feature.TryLoadSnapshotRecord(kind, ref fields, record, new CommandContext(Position, TimeMs)) is
+                        { } isValid
+                    )
                     {
                         return isValid;
                     }
@@ -245,22 +258,22 @@ public sealed class OrdoState
         }
     }
 
-    private void SetConfiguration(ReadOnlySpan<byte> configuration)
+    private void SetClusterConfiguration(ReadOnlySpan<byte> configuration)
     {
-        if (_configuration is { } previous)
+        if (_clusterConfiguration is { } previous)
         {
             _contentHash.Remove(previous);
         }
 
-        var row = new ConfigurationRow(configuration.ToArray());
+        var row = new ClusterConfigurationRow(configuration.ToArray());
         _contentHash.Add(row);
-        _configuration = row;
+        _clusterConfiguration = row;
     }
 
     /// <summary>Checks the command's principal against the users at this log position, and executes it.</summary>
     private CommandResult AuthorizeAndExecute(in EncodedCommand command, CommandContext context)
     {
-        if (FeatureLevel.GetRequiredLevel(command.Kind) > Level.Current)
+        if (FeatureLevel.GetRequiredLevel(command.Kind) > ClusterFeatureLevel.Current)
         {
             return CommandResult.FromStatus(CommandStatus.FeatureLevelTooLow);
         }
@@ -278,7 +291,7 @@ public sealed class OrdoState
         context = context with { User = user };
         return command.Header.Session is { } request
             ? ExecuteInSession(request, command, context)
-            : _features[command.FeatureIndex].Execute(command, context);
+            : _featureModules[command.FeatureIndex].ExecuteCommand(command, context);
     }
 
     /// <summary>Executes a request of a session once: what was executed before is answered from what is kept.</summary>
@@ -296,7 +309,7 @@ public sealed class OrdoState
                 : earlierResult;
         }
 
-        var result = _features[command.FeatureIndex].Execute(command, context);
+        var result = _featureModules[command.FeatureIndex].ExecuteCommand(command, context);
         if (!IsTransientRejection(result.Status))
         {
             Sessions.StoreResult(session, request.RequestNumber, digest, result);
@@ -321,7 +334,7 @@ public sealed class OrdoState
                 or CommandStatus.UserLimitExceeded
                 or CommandStatus.RegisterQuotaExceeded;
 
-    private ulong ComputeDigest(Command command)
+    private ulong ComputeCommandDigest(Command command)
     {
         _scratch.Clear();
         command.WriteTo(_scratch);
@@ -336,7 +349,7 @@ public sealed class OrdoState
         _scratch.Clear();
         result.WriteTo(_scratch);
         _scratch.WriteUInt64(_contentHash.Value);
-        return Hash64.Compute(_scratch.WrittenSpan, _progress.ChainHash);
+        return Hash64.Compute(_scratch.WrittenSpan, _applyProgress.ChainHash);
     }
 }
 

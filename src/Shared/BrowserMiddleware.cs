@@ -32,16 +32,16 @@ internal sealed class BrowserMiddleware
     {
         var hosts = ParseListVariable(
             AllowedHostsVariable,
-            BrowserPolicy.IsHostEntry,
+            BrowserPolicy.IsValidHostEntry,
             "host names without a port, such as ordo.example.com or *.example.com"
         );
         var origins = ParseListVariable(
             AllowedOriginsVariable,
-            BrowserPolicy.IsOriginEntry,
+            BrowserPolicy.IsValidOriginEntry,
             "origins without a path or a default port, such as https://app.example.com"
         );
         var policy = new BrowserPolicy(
-            HostName is not null && BrowserPolicy.IsHostEntry(HostName) ? [HostName, .. hosts] : hosts,
+            HostName is not null && BrowserPolicy.IsValidHostEntry(HostName) ? [HostName, .. hosts] : hosts,
             origins,
             $"the server's environment variable {AllowedHostsVariable}",
             $"the server's environment variable {AllowedOriginsVariable}"
@@ -57,7 +57,7 @@ internal sealed class BrowserMiddleware
 
     private string[] ParseListVariable(string variable, Func<string, bool> isValid, string expected)
     {
-        var entries = BrowserPolicy.SplitList(GetEnvironmentVariable(variable));
+        var entries = BrowserPolicy.SplitListSetting(GetEnvironmentVariable(variable));
         if (Array.Find(entries, entry => !isValid(entry)) is { } invalid)
         {
             throw new CommandException(

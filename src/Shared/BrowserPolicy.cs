@@ -27,10 +27,10 @@ internal sealed class BrowserPolicy
 
     private static readonly TimeSpan PreflightMaxAge = TimeSpan.FromMinutes(10);
 
-    private readonly string[] _hosts;
-    private readonly string[] _origins;
-    private readonly string _hostsSetting;
-    private readonly string _originsSetting;
+    private readonly string[] _allowedHosts;
+    private readonly string[] _allowedOrigins;
+    private readonly string _hostsSettingName;
+    private readonly string _originsSettingName;
 
     /// <param name="hosts">The allowed names besides IP addresses, localhost and the name of this machine.</param>
     /// <param name="origins">The origins that may send cross-origin requests.</param>
@@ -44,18 +44,18 @@ internal sealed class BrowserPolicy
     )
     {
         // RFC 6761, section 6.3, reserves the subdomains of localhost, so nobody can register one.
-        _hosts = ["localhost", "*.localhost", Dns.GetHostName(), .. hosts.Select(host => host.TrimEnd('.'))];
-        _origins = [.. origins];
-        _hostsSetting = hostsSetting;
-        _originsSetting = originsSetting;
+        _allowedHosts = ["localhost", "*.localhost", Dns.GetHostName(), .. hosts.Select(host => host.TrimEnd('.'))];
+        _allowedOrigins = [.. origins];
+        _hostsSettingName = hostsSetting;
+        _originsSettingName = originsSetting;
     }
 
     /// <summary>Returns the entries of a setting that is a list.</summary>
-    public static string[] SplitList(string? list) =>
+    public static string[] SplitListSetting(string? list) =>
         (list ?? "").Split([',', ';'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
 
     /// <summary>Returns whether an entry is a host name without a port, <c>*.domain</c> or <c>*</c>.</summary>
-    public static bool IsHostEntry(string entry)
+    public static bool IsValidHostEntry(string entry)
     {
         var name = entry.StartsWith(SubdomainWildcard, StringComparison.Ordinal) ? entry[2..] : entry;
         return entry == Wildcard || Uri.CheckHostName(name) != UriHostNameType.Unknown;
@@ -65,7 +65,7 @@ internal sealed class BrowserPolicy
     /// Returns whether an entry is <c>*</c> or an origin as a browser writes it, without a path or a default port.
     /// Every site can give its requests the origin <c>null</c>, so that is not a valid entry.
     /// </summary>
-    public static bool IsOriginEntry(string entry) =>
+    public static bool IsValidOriginEntry(string entry) =>
         entry == Wildcard
         || (
             Uri.TryCreate(entry, UriKind.Absolute, out var url)
@@ -77,7 +77,7 @@ internal sealed class BrowserPolicy
     /// <remarks>It belongs after the checks, and the application's services must include <c>AddCors</c>.</remarks>
     public void UseCors(IApplicationBuilder app)
     {
-        if (_origins.Length > 0)
+        if (_allowedOrigins.Length > 0)
         {
             app.UseCors(cors =>
                 cors.SetIsOriginAllowed(AllowsOrigin)
@@ -102,7 +102,7 @@ internal sealed class BrowserPolicy
 
         return new BrowserRejection(
             "host-not-allowed",
-            $"The host name '{name}' is not allowed. Connect by IP address, or add the name to {_hostsSetting}."
+            $"The host name '{name}' is not allowed. Connect by IP address, or add the name to {_hostsSettingName}."
         );
     }
 
@@ -122,7 +122,7 @@ internal sealed class BrowserPolicy
         var origin = request.Headers.Origin.ToString();
         if (origin.Length > 0)
         {
-            var isSameOrigin = site.Length == 0 && IsOwnUrl(origin, request);
+            var isSameOrigin = site.Length == 0 && IsSameHostUrl(origin, request);
             return isSameOrigin || AllowsOrigin(origin)
                 ? null
                 : CreateCrossOriginRejection($"The request comes from '{origin}'");
@@ -136,7 +136,7 @@ internal sealed class BrowserPolicy
         // Two kinds of foreign request look like an address that the user typed. A link that was opened from another
         // program has the site "none", even after a foreign server has redirected it. And over cleartext HTTP, browsers
         // send Sec-Fetch-Site only to localhost. The attacker cannot read the response, so only side effects matter.
-        if (site == "none" || MayComeFromForeignPage(request))
+        if (site == "none" || MayBeCrossSiteRequest(request))
         {
             request.HttpContext.Response.Headers["Cross-Origin-Resource-Policy"] = "same-origin";
             var isRead = HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);
@@ -152,13 +152,13 @@ internal sealed class BrowserPolicy
     }
 
     private bool AllowsOrigin(string origin) =>
-        _origins.Contains(Wildcard) || _origins.Contains(origin, StringComparer.OrdinalIgnoreCase);
+        _allowedOrigins.Contains(Wildcard) || _allowedOrigins.Contains(origin, StringComparer.OrdinalIgnoreCase);
 
     private BrowserRejection CreateCrossOriginRejection(string cause) =>
         new(
             "cross-origin",
             $"{cause}. Cross-origin requests are rejected. To let a page call this server with fetch(), add its "
-                + $"origin to {_originsSetting}."
+                + $"origin to {_originsSettingName}."
         );
 
     private bool IsAllowedHost(ReadOnlySpan<char> name)
@@ -170,7 +170,7 @@ internal sealed class BrowserPolicy
         }
 
         name = name.TrimEnd('.');
-        foreach (var host in _hosts)
+        foreach (var host in _allowedHosts)
         {
             var matches = host.StartsWith('*')
                 ? name.EndsWith(host.AsSpan(1), StringComparison.OrdinalIgnoreCase)
@@ -201,16 +201,16 @@ internal sealed class BrowserPolicy
     /// A page can suppress <c>Referer</c> but not forge it. Without it, the user agent tells browsers from other
     /// clients: every browser names "Gecko" there, and a page cannot change that without a preflight request.
     /// </summary>
-    private static bool MayComeFromForeignPage(HttpRequest request)
+    private static bool MayBeCrossSiteRequest(HttpRequest request)
     {
         var referrer = request.Headers.Referer.ToString();
         return referrer.Length > 0
-            ? !IsOwnUrl(referrer, request)
+            ? !IsSameHostUrl(referrer, request)
             : request.Headers.UserAgent.ToString().Contains("Gecko", StringComparison.Ordinal);
     }
 
     /// <summary>The scheme is not compared, because a proxy may have terminated TLS.</summary>
-    private static bool IsOwnUrl(string text, HttpRequest request) =>
+    private static bool IsSameHostUrl(string text, HttpRequest request) =>
         Uri.TryCreate(text, UriKind.Absolute, out var url)
         && url.Authority.Length > 0
         && url.Authority.Equals(request.Headers.Host, StringComparison.OrdinalIgnoreCase);

@@ -84,7 +84,7 @@ public sealed class BackingCluster : IAsyncDisposable
 
     /// <summary>Runs what stands on the cluster until it ends, or the member cannot go on.</summary>
     /// <exception cref="CommandException">The member cannot go on; it has told why on standard error.</exception>
-    public async Task RunAsync(Func<CancellationToken, Task> serve, CancellationToken stop)
+    public async Task RunServiceAsync(Func<CancellationToken, Task> serve, CancellationToken stop)
     {
         var memberStopping = _embeddedMember
             ?.Services.GetRequiredService<IHostApplicationLifetime>()

@@ -9,14 +9,14 @@ public sealed class ClusterCliOptions
 {
     /// <param name="system">The name of its directory below <c>./ordo-data</c>.</param>
     public ClusterCliOptions(string system) =>
-        DataOption = new("--data")
+        DataDirectoryOption = new("--data")
         {
             Description = $"Where it keeps what must not be lost. Default ./ordo-data/{system}.",
             HelpName = "DIR",
             DefaultValueFactory = _ => Path.Combine("ordo-data", system),
         };
 
-    public Option<string> DataOption { get; }
+    public Option<string> DataDirectoryOption { get; }
 
     /// <summary>How long one request to the cluster is tried.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(10);
@@ -42,7 +42,7 @@ public sealed class ClusterCliOptions
                 options =>
                 {
                     options.DataDirectory = Path.GetFullPath(
-                        Path.Combine(parseResult.GetRequiredValue(DataOption), directory)
+                        Path.Combine(parseResult.GetRequiredValue(DataDirectoryOption), directory)
                     );
                     options.Timeout = RequestTimeout;
                     configure?.Invoke(options);

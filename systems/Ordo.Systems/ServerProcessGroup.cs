@@ -8,7 +8,7 @@ public sealed class ServerProcessGroup : IAsyncDisposable
     private readonly List<ChildProcess> _children = [];
     private readonly Lock _lock = new();
     private readonly Action<int, string> _onOutput;
-    private readonly int _count;
+    private readonly int _serverCount;
     private volatile bool _isStopping;
 
     /// <param name="servers">The verb and the words of each.</param>
@@ -16,10 +16,10 @@ public sealed class ServerProcessGroup : IAsyncDisposable
     public ServerProcessGroup(IEnumerable<IReadOnlyList<string>> servers, Action<int, string> onOutput)
     {
         var serverArguments = servers.ToList();
-        (_onOutput, _count) = (onOutput, serverArguments.Count);
+        (_onOutput, _serverCount) = (onOutput, serverArguments.Count);
         foreach (var (index, arguments) in serverArguments.Index())
         {
-            _children.Add(Start(index, arguments));
+            _children.Add(StartServer(index, arguments));
         }
     }
 
@@ -66,10 +66,10 @@ public sealed class ServerProcessGroup : IAsyncDisposable
     }
 
     /// <summary>Ends a server as a crash does.</summary>
-    public void Kill(int index) => _ = _children[index].KillAsync();
+    public void KillServer(int index) => _ = _children[index].KillAsync();
 
     /// <summary>Starts a server again that has ended; one that runs goes on.</summary>
-    public void Restart(int index)
+    public void RestartServer(int index)
     {
         lock (_lock)
         {
@@ -77,7 +77,7 @@ public sealed class ServerProcessGroup : IAsyncDisposable
             {
                 try
                 {
-                    _children[index] = Start(index, exited.Arguments);
+                    _children[index] = StartServer(index, exited.Arguments);
                     exited.Dispose();
                 }
                 catch (CommandException failure)
@@ -107,12 +107,12 @@ public sealed class ServerProcessGroup : IAsyncDisposable
         _children.ForEach(child => child.Dispose());
     }
 
-    private ChildProcess Start(int index, IReadOnlyList<string> arguments)
+    private ChildProcess StartServer(int index, IReadOnlyList<string> arguments)
     {
         var child = ChildProcess.Start(
             arguments,
             line => _onOutput(index, line),
-            configureEnvironment: environment => ChildRuntimeSettings.Apply(environment, _count)
+            configureEnvironment: environment => ChildRuntimeSettings.ApplyToEnvironment(environment, _serverCount)
         );
         _ = ReportExitAsync(child);
         return child;

@@ -8,10 +8,10 @@ namespace Ordo.Transfer;
 internal sealed class StreamRingBuffer(int size)
 {
     private readonly byte[] _bytes = GC.AllocateUninitializedArray<byte>(size);
-    private readonly object _gate = new(); // A monitor, since one side waits for the other.
+    private readonly object _lock = new(); // A monitor, since one side waits for the other.
     private long _start;
     private long _end;
-    private long _maxReadOffset;
+    private long _highestReadOffset;
     private bool _isClosed;
 
     /// <summary>Whether nobody waits for it any more: long work on its behalf ends, too.</summary>
@@ -24,7 +24,7 @@ internal sealed class StreamRingBuffer(int size)
     public long EndOffset => Volatile.Read(ref _end);
 
     /// <summary>How far it has been copied out: nobody can have what lies behind.</summary>
-    public long MaxReadOffset => Volatile.Read(ref _maxReadOffset);
+    public long HighestReadOffset => Volatile.Read(ref _highestReadOffset);
 
     /// <summary>The room at a place of the stream, up to where the ring turns over.</summary>
     public Span<byte> GetSpan(long offset, int maxLength)
@@ -39,7 +39,7 @@ internal sealed class StreamRingBuffer(int size)
         var first = GetSpan(offset, destination.Length);
         first.CopyTo(destination);
         GetSpan(offset + first.Length, destination.Length - first.Length).CopyTo(destination[first.Length..]);
-        Volatile.Write(ref _maxReadOffset, Math.Max(_maxReadOffset, offset + destination.Length));
+        Volatile.Write(ref _highestReadOffset, Math.Max(_highestReadOffset, offset + destination.Length));
     }
 
     /// <summary>Copies bytes into the ring; there must be room.</summary>
@@ -51,10 +51,10 @@ internal sealed class StreamRingBuffer(int size)
     }
 
     /// <summary>Everything up to here is there.</summary>
-    public void AdvanceEnd(long end) => SetOffset(ref _end, end);
+    public void AdvanceEnd(long end) => SetOffsetAndNotify(ref _end, end);
 
     /// <summary>Everything up to here is done with.</summary>
-    public void AdvanceStart(long start) => SetOffset(ref _start, start);
+    public void AdvanceStart(long start) => SetOffsetAndNotify(ref _start, start);
 
     /// <summary>Waits until the stream is there up to a place.</summary>
     /// <returns>False when it never will be.</returns>
@@ -66,30 +66,30 @@ internal sealed class StreamRingBuffer(int size)
 
     public void Close()
     {
-        lock (_gate)
+        lock (_lock)
         {
             _isClosed = true;
-            Monitor.PulseAll(_gate);
+            Monitor.PulseAll(_lock);
         }
     }
 
-    private void SetOffset(ref long offset, long value)
+    private void SetOffsetAndNotify(ref long offset, long value)
     {
-        lock (_gate)
+        lock (_lock)
         {
             offset = value;
-            Monitor.PulseAll(_gate);
+            Monitor.PulseAll(_lock);
         }
     }
 
     /// <summary>Waits on the thread that owns the files; the loop never does.</summary>
     private bool WaitUntil(Func<bool> condition)
     {
-        lock (_gate)
+        lock (_lock)
         {
             while (!_isClosed && !condition())
             {
-                Monitor.Wait(_gate);
+                Monitor.Wait(_lock);
             }
 
             return !_isClosed;

@@ -22,7 +22,7 @@ public static class SystemCommand
         {
             ReceiveCommand.Create(),
             SendCommand.Create(),
-            KeyCommand.Create(),
+            GenerateKeyCommand.Create(),
             RelayCommand.Create(),
         };
 }

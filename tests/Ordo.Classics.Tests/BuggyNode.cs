@@ -7,12 +7,12 @@ namespace Ordo.Classics.Tests;
 internal sealed class BuggyNode<TMessage>(INode<TMessage> node) : INode<TMessage>
 {
     /// <summary>Returns what is sent instead of a message. It also gets the original effects of the step.</summary>
-    public Func<TMessage, Effects<TMessage>, TMessage[]> Rewrite { get; init; } = (message, _) => [message];
+    public Func<TMessage, Effects<TMessage>, TMessage[]> RewriteMessage { get; init; } = (message, _) => [message];
 
     /// <summary>Adds effects after the node has handled a message. These effects are not rewritten.</summary>
     public Action<Address, TMessage, Effects<TMessage>>? AfterReceive { get; init; }
 
-    public bool DropsRecords { get; init; }
+    public bool DropsJournalRecords { get; init; }
 
     public bool IgnoresTimeouts { get; init; }
 
@@ -35,7 +35,7 @@ internal sealed class BuggyNode<TMessage>(INode<TMessage> node) : INode<TMessage
     {
         var step = new Effects<TMessage>();
         applyInput(step);
-        if (!DropsRecords)
+        if (!DropsJournalRecords)
         {
             CopyRecords(step, effects);
         }
@@ -45,9 +45,9 @@ internal sealed class BuggyNode<TMessage>(INode<TMessage> node) : INode<TMessage
             effects.Print(line);
         }
 
-        foreach (var (to, message) in step.Messages)
+        foreach (var (to, message) in step.OutgoingMessages)
         {
-            foreach (var replacement in Rewrite(message, step))
+            foreach (var replacement in RewriteMessage(message, step))
             {
                 effects.Send(to, replacement);
             }
@@ -61,7 +61,7 @@ internal sealed class BuggyNode<TMessage>(INode<TMessage> node) : INode<TMessage
             target.PersistSnapshot();
         }
 
-        foreach (var record in source.Records)
+        foreach (var record in source.RecordsToPersist)
         {
             target.Persist(record);
         }

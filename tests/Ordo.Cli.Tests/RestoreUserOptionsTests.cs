@@ -20,8 +20,8 @@ public sealed class RestoreUserOptionsTests
         Assert.Equal(dropped, new RestoreUserOptions.UserChanges(dropped, newAdminToken).ApplyTo(state, now));
 
         AccessRule[] admin = [new(Permission.Admin, "")];
-        ClusterRestore.ChangeUsers(state, [new("shop", default, admin), new("other", default, admin)], now);
-        var validAfter = state.Access.Users.ToDictionary(user => user.Name, user => user.CertificateCutoffMs);
+        ClusterRestore.ApplyUserChanges(state, [new("shop", default, admin), new("other", default, admin)], now);
+        var validAfter = state.Access.Users.ToDictionary(user => user.Name, user => user.CertificatesValidAfterMs);
         Assert.Equal(now.ToUnixTimeMilliseconds(), validAfter["shop"]);
         Assert.Equal(coversAllNames ? now.ToUnixTimeMilliseconds() : 0, validAfter["other"]);
     }
@@ -37,7 +37,7 @@ public sealed class RestoreUserOptionsTests
         Assert.False(state.Access.IsAllowed(earlier.CertificatePrincipal, Permission.Admin, ""));
         Assert.Equal(
             (RestoreUserOptions.NewAdminName, now.ToUnixTimeMilliseconds()),
-            (later.Name, later.CertificateCutoffMs)
+            (later.Name, later.CertificatesValidAfterMs)
         );
 
         AccessUser DropAll(string token)

@@ -18,15 +18,15 @@ public sealed class BackupTests
     public async Task Restored_cluster_does_not_reissue_IDs_issued_after_the_backup()
     {
         await using var cluster = await OrdoUpCluster.StartAsync();
-        await cluster.GetOutputAsync("next", "invoices", "--count", "10");
-        await cluster.GetOutputAsync("next", "tickets", "--key", "k");
-        await cluster.GetOutputAsync("topic", "publish", "news", "hello");
+        await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--count", "10");
+        await cluster.RunOrdoAndGetOutputAsync("next", "tickets", "--key", "k");
+        await cluster.RunOrdoAndGetOutputAsync("topic", "publish", "news", "hello");
         Assert.StartsWith(
             "wrote ordo.backup, ",
-            Assert.Single(await cluster.GetOutputAsync("backup", "ordo.backup")),
+            Assert.Single(await cluster.RunOrdoAndGetOutputAsync("backup", "ordo.backup")),
             StringComparison.Ordinal
         );
-        await cluster.GetOutputAsync("next", "invoices", "--count", "5");
+        await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--count", "5");
 
         Directory.CreateDirectory(Path.Combine(cluster.Folder, "restored", "lost+found")); // As on a new ext4 volume.
         var restoredAddress = await RestoreAsync(cluster.Folder, "restore", "ordo.backup");
@@ -81,7 +81,7 @@ public sealed class BackupTests
         await using var cluster = await OrdoServeCluster.StartAsync(3);
         for (var id = 1; id <= 3; id++)
         {
-            Assert.Equal(id, (await cluster.GetMember(id).NextAsync("invoices")).FirstId);
+            Assert.Equal(id, (await cluster.GetMemberClient(id).NextIdsAsync("invoices")).FirstId);
         }
 
         var survivor = await cluster.WaitForLeaderAsync();
@@ -95,9 +95,9 @@ public sealed class BackupTests
                 "restored"
             )
         ).AssertSingleError(1, "Nothing was restored", "in use");
-        foreach (var member in cluster.Members)
+        foreach (var member in cluster.MemberClients)
         {
-            await cluster.KillAsync(member.Id);
+            await cluster.KillMemberAsync(member.MemberId);
         }
 
         var restoredAddress = await RestoreAsync(
@@ -121,7 +121,7 @@ public sealed class BackupTests
     public async Task Separately_started_members_bootstrap_from_the_restored_member()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3);
-        Assert.Equal(1, (await cluster.GetMember(1).NextAsync("invoices")).FirstId);
+        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstId);
         (
             await TestProcess.RunOrdoAsync(
                 cluster.Folder,
@@ -130,13 +130,13 @@ public sealed class BackupTests
                 "--keep",
                 "1",
                 "--server",
-                cluster.GetMember(2).Address
+                cluster.GetMemberClient(2).Address
             )
         ).AssertSuccess();
-        foreach (var member in cluster.Members)
+        foreach (var member in cluster.MemberClients)
         {
-            await cluster.KillAsync(member.Id);
-            Directory.Delete(cluster.GetDataDirectory(member.Id), recursive: true);
+            await cluster.KillMemberAsync(member.MemberId);
+            Directory.Delete(cluster.GetDataDirectory(member.MemberId), recursive: true);
         }
 
         var backup = Assert.Single(Directory.GetFiles(Path.Combine(cluster.Folder, "kept")));
@@ -161,15 +161,15 @@ public sealed class BackupTests
         }
 
         await cluster.WaitUntilReadyAsync();
-        Assert.Equal(71, (await cluster.GetMember(1).NextAsync("invoices")).FirstId);
+        Assert.Equal(71, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstId);
     }
 
     [Fact]
     public async Task Invalid_backup_or_restore_reports_one_error_and_changes_nothing()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-        await cluster.GetOutputAsync("next", "invoices");
-        await cluster.GetOutputAsync("backup", "ordo.backup");
+        await cluster.RunOrdoAndGetOutputAsync("next", "invoices");
+        await cluster.RunOrdoAndGetOutputAsync("backup", "ordo.backup");
         var file = Path.Combine(cluster.Folder, "ordo.backup");
         var backupBytes = await File.ReadAllBytesAsync(file, TestContext.Current.CancellationToken);
         await File.WriteAllBytesAsync(
@@ -214,7 +214,7 @@ public sealed class BackupTests
             )
         ).AssertSingleError(1, "No member gave a backup");
         Assert.Equal(backupBytes, await File.ReadAllBytesAsync(file, TestContext.Current.CancellationToken));
-        Assert.Equal(["2"], await cluster.GetOutputAsync("next", "invoices"));
+        Assert.Equal(["2"], await cluster.RunOrdoAndGetOutputAsync("next", "invoices"));
 
         Task<ProcessResult> RestoreAsync(string backupFile, string dataDirectory, params string[] extraArguments) =>
             TestProcess.RunOrdoAsync(
@@ -224,16 +224,16 @@ public sealed class BackupTests
     }
 
     [Fact]
-    public async Task Release_reports_whether_it_created_a_sequence()
+    public async Task Fence_release_reports_whether_it_created_a_sequence()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-        await cluster.GetOutputAsync("next", "gone");
-        await cluster.GetOutputAsync("seq", "rm", "gone", "--yes");
-        var lines = await cluster.GetOutputAsync("seq", "release", "--above", "gone=1", "--above", "new=6");
+        await cluster.RunOrdoAndGetOutputAsync("next", "gone");
+        await cluster.RunOrdoAndGetOutputAsync("seq", "rm", "gone", "--yes");
+        var lines = await cluster.RunOrdoAndGetOutputAsync("seq", "release", "--above", "gone=1", "--above", "new=6");
         Assert.StartsWith("gone stays removed", lines[0], StringComparison.Ordinal);
         Assert.Contains("step 1 and no format; its next ID is 7", lines[1], StringComparison.Ordinal);
 
-        await cluster.GetOutputAsync("backup", "ordo.backup");
+        await cluster.RunOrdoAndGetOutputAsync("backup", "ordo.backup");
         string[] restoreArguments = ["restore", "ordo.backup", "--data", "restored", "--above", "later=6"];
         Assert.Contains((await TestProcess.RunOrdoAsync(cluster.Folder, restoreArguments)).AssertSuccess(), line =>
             line.StartsWith("later did not exist and was created", StringComparison.Ordinal)
@@ -244,15 +244,15 @@ public sealed class BackupTests
     public async Task Restore_lists_users_and_drops_them_on_request()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-        await cluster.GetOutputAsync("next", "invoices");
-        await cluster.GetOutputAsync("backup", "open.backup");
+        await cluster.RunOrdoAndGetOutputAsync("next", "invoices");
+        await cluster.RunOrdoAndGetOutputAsync("backup", "open.backup");
         Assert.Contains(await RestoreAsync("open.backup", "open"), line =>
             line.Contains("open to everyone", StringComparison.Ordinal)
         );
 
         var (_, state) = ReadBackup("open.backup");
         AccessRule[] admin = [new(Permission.Admin, "")];
-        ClusterRestore.ChangeUsers(
+        ClusterRestore.ApplyUserChanges(
             state,
             [new("boss", default, admin), new("fired", default, admin)],
             DateTimeOffset.UtcNow
@@ -309,8 +309,8 @@ public sealed class BackupTests
     public async Task Interrupted_restore_blocks_startup_until_it_is_repeated()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-        await cluster.GetOutputAsync("next", "invoices");
-        await cluster.GetOutputAsync("backup", "ordo.backup");
+        await cluster.RunOrdoAndGetOutputAsync("next", "invoices");
+        await cluster.RunOrdoAndGetOutputAsync("backup", "ordo.backup");
 
         // This is what a restore leaves behind when it is killed while it reads the backup.
         var firstMemberDirectory = Path.Combine(cluster.Folder, "restored", "member-1");
@@ -323,7 +323,7 @@ public sealed class BackupTests
             1,
             "missing"
         );
-        Assert.True(PendingRestore.ExistsIn(firstMemberDirectory));
+        Assert.True(PendingRestore.ExistsInDirectory(firstMemberDirectory));
 
         await RestoreAsync(cluster.Folder, "restore", "ordo.backup");
         Assert.True(MemberDirectory.RecoverState(firstMemberDirectory).State.Sequences.TryGet("invoices", out _));

@@ -129,10 +129,10 @@ public sealed class BadInputTests
     public async Task Removing_a_sequence_in_a_terminal_requires_retyping_its_name()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-        await cluster.GetOutputAsync("next", "tickets");
+        await cluster.RunOrdoAndGetOutputAsync("next", "tickets");
         var mismatched = await RemoveInTerminalAsync("other\n");
         Assert.Contains(mismatched.OutputLines, line => line.Contains("nothing was removed", StringComparison.Ordinal));
-        Assert.Equal(["2"], await cluster.GetOutputAsync("next", "tickets"));
+        Assert.Equal(["2"], await cluster.RunOrdoAndGetOutputAsync("next", "tickets"));
         var confirmed = await RemoveInTerminalAsync("tickets\n");
         Assert.Equal((1, 0), (mismatched.ExitCode, confirmed.ExitCode));
         (await cluster.RunOrdoAsync("next", "tickets")).AssertSingleError(1, "was removed", "start 3");
@@ -143,7 +143,7 @@ public sealed class BadInputTests
                 "script",
                 [
                     "-qec",
-                    $"'{Repository.OrdoExecutable}' seq rm tickets --server {cluster.GetMember(1).Address}",
+                    $"'{Repository.OrdoExecutable}' seq rm tickets --server {cluster.GetMemberClient(1).Address}",
                     "/dev/null",
                 ],
                 input: input
@@ -171,38 +171,38 @@ public sealed class BadInputTests
         (await cluster.RunOrdoAsync("seq", "show", "nothing")).AssertSingleError(1, "no sequence 'nothing'");
         Assert.Equal(
             ["created tickets"],
-            await cluster.GetOutputAsync("seq", "create", "tickets", "--start", "100", "--step", "10")
+            await cluster.RunOrdoAndGetOutputAsync("seq", "create", "tickets", "--start", "100", "--step", "10")
         );
         Assert.Equal(
             ["exists tickets"],
-            await cluster.GetOutputAsync("seq", "create", "tickets", "--start", "100", "--step", "10")
+            await cluster.RunOrdoAndGetOutputAsync("seq", "create", "tickets", "--start", "100", "--step", "10")
         );
         (await cluster.RunOrdoAsync("seq", "create", "tickets", "--start", "1")).AssertSingleError(
             1,
             "exists with start 100"
         );
-        Assert.Equal(["100", "110", "120"], await cluster.GetOutputAsync("next", "tickets", "--count", "3"));
-        var output = await cluster.GetOutputAsync(
+        Assert.Equal(["100", "110", "120"], await cluster.RunOrdoAndGetOutputAsync("next", "tickets", "--count", "3"));
+        var output = await cluster.RunOrdoAndGetOutputAsync(
             "seq",
             "show",
             "tickets",
             "--local",
             "--server",
-            cluster.GetMember(1).Address
+            cluster.GetMemberClient(1).Address
         );
         Assert.Contains("last: 120", output);
-        Assert.Equal(["name     last  step", "tickets  120   10"], await cluster.GetOutputAsync("seq", "ls"));
+        Assert.Equal(["name     last  step", "tickets  120   10"], await cluster.RunOrdoAndGetOutputAsync("seq", "ls"));
         Assert.Equal(
             ["tickets keeps new keys for 36 hours"],
-            await cluster.GetOutputAsync("seq", "set", "tickets", "--key-retention", "36h")
+            await cluster.RunOrdoAndGetOutputAsync("seq", "set", "tickets", "--key-retention", "36h")
         );
-        Assert.Contains("keys kept for: 36 hours", await cluster.GetOutputAsync("seq", "show", "tickets"));
-        Assert.Equal(["removed tickets"], await cluster.GetOutputAsync("seq", "rm", "tickets", "--yes"));
+        Assert.Contains("keys kept for: 36 hours", await cluster.RunOrdoAndGetOutputAsync("seq", "show", "tickets"));
+        Assert.Equal(["removed tickets"], await cluster.RunOrdoAndGetOutputAsync("seq", "rm", "tickets", "--yes"));
         (await cluster.RunOrdoAsync("seq", "rm", "tickets", "--yes")).AssertSingleError(1, "no sequence 'tickets'");
         (await cluster.RunOrdoAsync("next", "tickets")).AssertSingleError(1, "was removed", "start 130");
         Assert.Equal(
             ["created tickets; the one that was removed would have gone on with 130"],
-            await cluster.GetOutputAsync("seq", "create", "tickets")
+            await cluster.RunOrdoAndGetOutputAsync("seq", "create", "tickets")
         );
     }
 
@@ -240,7 +240,7 @@ public sealed class BadInputTests
     public async Task Nonlocal_listen_address_reports_one_error()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3);
-        await cluster.KillAsync(2);
+        await cluster.KillMemberAsync(2);
         var serve = await TestProcess.RunOrdoAsync(
             cluster.Folder,
             "serve",
@@ -266,7 +266,7 @@ public sealed class BadInputTests
             "1"
         );
         member.AssertSingleError(1, "in use");
-        Assert.Equal(1, (await cluster.GetMember(1).NextAsync("invoices")).FirstId);
+        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstId);
     }
 
     [Fact]
@@ -289,7 +289,7 @@ public sealed class BadInputTests
     {
         var random = new Random(TestSeed.Get());
         await using var cluster = await OrdoUpCluster.StartAsync();
-        foreach (var member in cluster.Members)
+        foreach (var member in cluster.MemberClients)
         {
             foreach (var port in new[] { member.ApiPort, member.PeerPort })
             {
@@ -302,10 +302,10 @@ public sealed class BadInputTests
             }
         }
 
-        Assert.Equal(1, (await cluster.GetMember(2).NextAsync("invoices")).FirstId);
-        foreach (var member in cluster.Members)
+        Assert.Equal(1, (await cluster.GetMemberClient(2).NextIdsAsync("invoices")).FirstId);
+        foreach (var member in cluster.MemberClients)
         {
-            await Eventually.TrueAsync($"member {member.Id} is ready", member.IsReadyAsync);
+            await Eventually.TrueAsync($"member {member.MemberId} is ready", member.IsReadyAsync);
         }
     }
 
@@ -313,7 +313,10 @@ public sealed class BadInputTests
     public async Task Peer_from_another_cluster_is_rejected_and_logged()
     {
         await using var cluster = await OrdoUpCluster.StartAsync();
-        var directoryIds = cluster.Members.ToDictionary(member => new MemberId(member.Id), _ => Guid.NewGuid());
+        var directoryIds = cluster.MemberClients.ToDictionary(
+            member => new MemberId(member.MemberId),
+            _ => Guid.NewGuid()
+        );
         var (from, to) = (new MemberId(2), new MemberId(1));
         var handshake = new ByteWriter();
         HandshakeCodec.Write(
@@ -327,36 +330,40 @@ public sealed class BadInputTests
         );
 
         var response = new ReadOnlySequence<byte>(
-            await SendRawAsync(cluster.GetMember(1).PeerPort, handshake.WrittenSpan.ToArray(), shutdownSend: false)
+            await SendRawAsync(
+                cluster.GetMemberClient(1).PeerPort,
+                handshake.WrittenSpan.ToArray(),
+                shutdownSend: false
+            )
         );
         Assert.Equal(FrameReadStatus.Complete, FrameCodec.TryRead(ref response, out _));
         Assert.True(response.IsEmpty, "The connection is closed behind the greeting.");
         await Eventually.TrueAsync("the refusal is logged", () => cluster.UpProcess.ErrorLines.Any(IsClusterMismatch));
-        Assert.Equal(1, (await cluster.GetMember(1).NextAsync("invoices")).FirstId);
+        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstId);
     }
 
     [Fact]
     public async Task Member_with_the_directory_of_another_cluster_cannot_join()
     {
         await using var otherCluster = await OrdoServeCluster.StartAsync(3);
-        await otherCluster.KillAsync(2);
+        await otherCluster.KillMemberAsync(2);
         await using var cluster = await OrdoServeCluster.StartAsync(3);
-        await cluster.KillAsync(2);
+        await cluster.KillMemberAsync(2);
         Directory.Delete(cluster.GetDataDirectory(2), recursive: true);
         Directory.Move(otherCluster.GetDataDirectory(2), cluster.GetDataDirectory(2));
 
         cluster.StartMember(2);
         await cluster.WaitForLeaderAsync();
         await Eventually.TrueAsync("somebody says so", () => cluster.GetErrorLines(2).Any(IsClusterMismatch));
-        Assert.False(await cluster.GetMember(2).IsReadyAsync());
-        Assert.Equal(1, (await cluster.GetMember(3).NextAsync("invoices")).FirstId);
+        Assert.False(await cluster.GetMemberClient(2).IsReadyAsync());
+        Assert.Equal(1, (await cluster.GetMemberClient(3).NextIdsAsync("invoices")).FirstId);
     }
 
     [Fact]
     public async Task Member_with_a_newer_log_format_exits_and_the_others_keep_serving()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3);
-        await cluster.KillAsync(3);
+        await cluster.KillMemberAsync(3);
         var segment = Directory
             .GetFiles(cluster.GetDataDirectory(3), "wal-*.log")
             .Order(StringComparer.Ordinal)
@@ -366,7 +373,7 @@ public sealed class BadInputTests
         var process = cluster.StartMember(3);
         Assert.Equal(1, await process.WaitForExitAsync());
         Assert.Contains("start a newer ordo", process.ErrorLines[^1], StringComparison.Ordinal);
-        Assert.Equal(1, (await cluster.GetMember(1).NextAsync("invoices")).FirstId);
+        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstId);
         (await TestProcess.RunOrdoAsync(cluster.Folder, "serve", "--member", "4")).AssertSingleError(
             2,
             "member",
@@ -379,15 +386,15 @@ public sealed class BadInputTests
     public async Task Voter_with_an_emptied_directory_neither_votes_nor_acknowledges()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
-        Assert.Equal(1, (await cluster.GetMember(1).NextAsync("invoices")).FirstId);
+        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstId);
         await cluster.UpProcess.StopAsync();
         Directory.Delete(Path.Combine(cluster.Folder, "ordo-data", "member-3"), recursive: true);
 
         await cluster.RestartAsync(membersToAwait: [1, 2]);
-        Assert.Equal(2, (await cluster.GetMember(1).NextAsync("invoices")).FirstId);
+        Assert.Equal(2, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstId);
         await Eventually.TrueAsync("member 3 reports its empty directory", async () =>
         {
-            var readiness = await cluster.GetMember(3).TrySendAsync(HttpMethod.Get, "health/ready");
+            var readiness = await cluster.GetMemberClient(3).TrySendAsync(HttpMethod.Get, "health/ready");
             Assert.NotEqual(HttpStatusCode.OK, readiness?.Status);
             return readiness is { Status: HttpStatusCode.ServiceUnavailable }
                 && readiness.Body.Contains("directory", StringComparison.Ordinal);
@@ -395,7 +402,7 @@ public sealed class BadInputTests
 
         // With one more member gone there is no majority: the emptied one does not stand in for it.
         cluster.KillMember(2);
-        Assert.True((await cluster.GetMember(1).NextAsync("invoices")).IsRetryable);
+        Assert.True((await cluster.GetMemberClient(1).NextIdsAsync("invoices")).IsRetryable);
     }
 
     private static bool IsClusterMismatch(string line) =>

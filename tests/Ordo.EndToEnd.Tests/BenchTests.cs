@@ -34,7 +34,7 @@ public sealed class BenchTests
         var report = ParseJson(Assert.Single((await TestProcess.RunOrdoAsync(folder.Path, bench)).AssertSuccess()));
 
         var results = report.GetProperty("results").EnumerateArray().ToList();
-        Assert.Equal([(1, "leader"), (1, "follower"), (8, "all")], results.Select(GetScenario));
+        Assert.Equal([(1, "leader"), (1, "follower"), (8, "all")], results.Select(GetCallerCountAndTarget));
         foreach (var result in results)
         {
             foreach (
@@ -74,19 +74,26 @@ public sealed class BenchTests
     public async Task Benchmarks_a_running_cluster_and_removes_its_sequences()
     {
         await using var cluster = await OrdoUpCluster.StartAsync();
-        var servers = string.Join(',', cluster.Members.Select(member => member.Address));
-        var output = await cluster.GetOutputAsync([.. ShortRunArguments, "6", "--count", "10", "--server", servers]);
+        var servers = string.Join(',', cluster.MemberClients.Select(member => member.Address));
+        var output = await cluster.RunOrdoAndGetOutputAsync([
+            .. ShortRunArguments,
+            "6",
+            "--count",
+            "10",
+            "--server",
+            servers,
+        ]);
         Assert.StartsWith("callers", output[0], StringComparison.Ordinal);
         Assert.StartsWith("6 ", output[1], StringComparison.Ordinal);
         Assert.StartsWith("No id was lost or doubled: ", output[^1], StringComparison.Ordinal);
-        Assert.Equal(["name  last  step"], await cluster.GetOutputAsync("seq", "ls"));
+        Assert.Equal(["name  last  step"], await cluster.RunOrdoAndGetOutputAsync("seq", "ls"));
 
         (
             await cluster.RunOrdoAsync([
                 .. ShortRunArguments,
                 "6",
                 "--server",
-                $"{cluster.GetMember(1).Address},{cluster.GetMember(1).Address}",
+                $"{cluster.GetMemberClient(1).Address},{cluster.GetMemberClient(1).Address}",
             ])
         ).AssertSingleError(1, "named twice");
     }
@@ -110,7 +117,7 @@ public sealed class BenchTests
         var report = await RunBenchmarkAsync("embedded", "--seconds", "0.5", "--warm-up", "0.1", "--callers", "1,8");
         Assert.Equal(
             [(1, "leader"), (8, "all")],
-            report.GetProperty("results").GetProperty("embedded").EnumerateArray().Select(GetScenario)
+            report.GetProperty("results").GetProperty("embedded").EnumerateArray().Select(GetCallerCountAndTarget)
         );
         Assert.True(report.GetProperty("checkedIds").GetInt64() > 0);
     }
@@ -134,7 +141,9 @@ public sealed class BenchTests
         {
             Assert.Equal(
                 (4, "all"),
-                GetScenario(Assert.Single(report.GetProperty("results").GetProperty(system).EnumerateArray()))
+                GetCallerCountAndTarget(
+                    Assert.Single(report.GetProperty("results").GetProperty(system).EnumerateArray())
+                )
             );
         }
 
@@ -182,12 +191,14 @@ public sealed class BenchTests
             "--callers",
             "4",
             "--server",
-            cluster.GetMember(1).Address
+            cluster.GetMemberClient(1).Address
         );
-        await Eventually.TrueAsync("it takes ids", async () => (await cluster.GetOutputAsync("seq", "ls")).Count > 1);
+        await Eventually.TrueAsync("it takes ids", async () =>
+            (await cluster.RunOrdoAndGetOutputAsync("seq", "ls")).Count > 1
+        );
         Assert.Equal(1, await bench.StopAsync());
         Assert.Contains("Stopped before the end", Assert.Single(bench.ErrorLines), StringComparison.Ordinal);
-        Assert.Equal(["name  last  step"], await cluster.GetOutputAsync("seq", "ls"));
+        Assert.Equal(["name  last  step"], await cluster.RunOrdoAndGetOutputAsync("seq", "ls"));
     }
 
     [Fact]
@@ -212,9 +223,9 @@ public sealed class BenchTests
         Prerequisite.Require(Directory.Exists("/dev/shm"), "the directory /dev/shm");
         var data = $"/dev/shm/ordo-e2e-{Guid.NewGuid():N}";
         await using var cluster = await OrdoUpCluster.StartAsync(1, "--data", data);
-        (await cluster.RunOrdoAsync("bench", "next", "--server", cluster.GetMember(1).Address)).AssertSingleError(
+        (await cluster.RunOrdoAsync("bench", "next", "--server", cluster.GetMemberClient(1).Address)).AssertSingleError(
             1,
-            $"The data of {cluster.GetMember(1).Address} is in memory (tmpfs)"
+            $"The data of {cluster.GetMemberClient(1).Address} is in memory (tmpfs)"
         );
         Directory.Delete(data, recursive: true);
     }
@@ -280,6 +291,6 @@ public sealed class BenchTests
 
     private static JsonElement ParseJson(string line) => JsonDocument.Parse(line).RootElement;
 
-    private static (int Callers, string? Target) GetScenario(JsonElement result) =>
+    private static (int Callers, string? Target) GetCallerCountAndTarget(JsonElement result) =>
         (result.GetProperty("callers").GetInt32(), result.GetProperty("target").GetString());
 }

@@ -15,7 +15,7 @@ public sealed class ClientConnectionTests
         await using var up = TestProcess.StartShell(folder.Path, $"ulimit -n 1024; exec ./ordo up --base-port {port}");
         await up.WaitForOutputLineAsync(line => line.StartsWith("ready", StringComparison.Ordinal));
         await up.WaitForErrorLineAsync(line => line.Contains("may have 1024 files open", StringComparison.Ordinal));
-        Assert.Single(up.ErrorLines, OrdoServeCluster.IsWarning);
+        Assert.Single(up.ErrorLines, OrdoServeCluster.IsWarningLogLine);
 
         var clients = await Task.WhenAll(Enumerable.Range(0, 1500).Select(_ => OpenIdleConnectionAsync(port + 10)));
         await up.WaitForErrorLineAsync(line =>
@@ -32,11 +32,11 @@ public sealed class ClientConnectionTests
         );
         Assert.Equal(["1", "2"], ids.AssertSuccess());
         await Eventually.TrueAsync(
-            () => $"182 open connections, not {clients.Count(IsOpen)}",
-            () => Task.FromResult(clients.Count(IsOpen) == 182)
+            () => $"182 open connections, not {clients.Count(IsSocketOpen)}",
+            () => Task.FromResult(clients.Count(IsSocketOpen) == 182)
         );
         Array.ForEach(clients, client => client.Dispose());
-        Assert.False(up.Exited.IsCompleted);
+        Assert.False(up.ExitCodeTask.IsCompleted);
     }
 
     [Fact]
@@ -46,7 +46,11 @@ public sealed class ClientConnectionTests
         foreach (var i in Enumerable.Range(0, 20))
         {
             using var client = new Socket(SocketType.Stream, ProtocolType.Tcp);
-            await client.ConnectAsync("127.0.0.1", cluster.GetMember(1).ApiPort, TestContext.Current.CancellationToken);
+            await client.ConnectAsync(
+                "127.0.0.1",
+                cluster.GetMemberClient(1).ApiPort,
+                TestContext.Current.CancellationToken
+            );
             var request =
                 $"{(i % 2 == 0 ? "PUT /v1/sequences/a" : "POST /v1/sequences/a/next")} HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 20\r\nExpect: 100-continue\r\n\r\n";
             await client.SendAsync(Encoding.ASCII.GetBytes(request), TestContext.Current.CancellationToken);
@@ -60,7 +64,7 @@ public sealed class ClientConnectionTests
         );
     }
 
-    private static bool IsOpen(Socket client) => !client.Poll(0, SelectMode.SelectRead) || client.Available > 0;
+    private static bool IsSocketOpen(Socket client) => !client.Poll(0, SelectMode.SelectRead) || client.Available > 0;
 
     /// <summary>A client that has asked something, and keeps its connection.</summary>
     private static async Task<Socket> OpenIdleConnectionAsync(int port)

@@ -55,7 +55,7 @@ public sealed class ContainerFilesTests
         foreach (var probe in new[] { "readinessProbe", "livenessProbe" })
         {
             var path = (string)ContainerSpec[probe]!["httpGet"]!["path"]!;
-            Assert.Equal(HttpStatusCode.OK, (await cluster.GetMember(1).SendAsync(HttpMethod.Get, path)).Status);
+            Assert.Equal(HttpStatusCode.OK, (await cluster.GetMemberClient(1).SendAsync(HttpMethod.Get, path)).Status);
         }
     }
 

@@ -11,13 +11,13 @@ public sealed partial class DocumentedCommandsTests
     private const string UpCommand = "./ordo up";
     private const string WatchOption = " --watch";
     private const string BenchmarksCommand = "dotnet run -c Release --project tools/Ordo.Benchmarks --";
-    private const string Prompt = "Type 'get' to trigger get_id() or 'quit' to exit: ";
+    private const string InteractiveClientPrompt = "Type 'get' to trigger get_id() or 'quit' to exit: ";
 
     /// <summary>
     /// The pages whose commands run in order against a new cluster. Pages that are joined by a space share one cluster,
     /// which shows that the quick start does not conflict with the guides that a reader follows next.
     /// </summary>
-    public static TheoryData<string> Pages =>
+    public static TheoryData<string> MarkdownPagePaths =>
         [
             "README.md docs/CLI.md docs/NUMBERS.md",
             "CONTRIBUTING.md",
@@ -27,7 +27,7 @@ public sealed partial class DocumentedCommandsTests
         ];
 
     [Theory]
-    [MemberData(nameof(Pages))]
+    [MemberData(nameof(MarkdownPagePaths))]
     public async Task Every_documented_command_succeeds_and_prints_the_documented_output(string pages)
     {
         using var folder = new TemporaryFolder();
@@ -40,16 +40,16 @@ public sealed partial class DocumentedCommandsTests
                 .Any(command => command.StartsWith(UpCommand, StringComparison.Ordinal))
         )
         {
-            await terminal.RunAsync(UpCommand, expectedOutput: ""); // Pages that go further take it for granted that a cluster runs.
+            await terminal.RunCommandAsync(UpCommand, expectedOutput: ""); // Pages that go further take it for granted that a cluster runs.
         }
 
         var commandCount = 0;
         foreach (var (commands, expectedOutput) in blocks)
         {
             var output = new List<string>();
-            foreach (var command in commands.Where(ShouldRun))
+            foreach (var command in commands.Where(ShouldRunCommand))
             {
-                output.AddRange(await terminal.RunAsync(command, expectedOutput));
+                output.AddRange(await terminal.RunCommandAsync(command, expectedOutput));
                 commandCount++;
             }
 
@@ -143,7 +143,7 @@ public sealed partial class DocumentedCommandsTests
         }
     }
 
-    private static bool ShouldRun(string command) => command.Split(' ')[0] is "./ordo" or "curl" or "printf";
+    private static bool ShouldRunCommand(string command) => command.Split(' ')[0] is "./ordo" or "curl" or "printf";
 
     /// <summary>
     /// The blocks marked <c>sh</c>, each with the block right behind it that shows what is printed, if there is one.
@@ -198,7 +198,7 @@ public sealed partial class DocumentedCommandsTests
     /// </summary>
     private sealed class TerminalSession(string folder, int basePort) : IAsyncDisposable
     {
-        private TestProcess? _up;
+        private TestProcess? _ordoUpProcess;
 
         private Dictionary<string, string> Environment =>
             new()
@@ -210,13 +210,13 @@ public sealed partial class DocumentedCommandsTests
         /// <summary>
         /// Types a command and gives what it prints; <c>up</c> prints nothing that a page could show, and stays.
         /// </summary>
-        public async Task<IReadOnlyList<string>> RunAsync(string command, string expectedOutput)
+        public async Task<IReadOnlyList<string>> RunCommandAsync(string command, string expectedOutput)
         {
             if (command.StartsWith(UpCommand, StringComparison.Ordinal))
             {
                 await StopAsync();
-                _up = TestProcess.Start(folder, "/bin/sh", ["-c", $"exec {command} --base-port {basePort}"]);
-                await _up.WaitForOutputLineAsync(line => line.StartsWith("ready", StringComparison.Ordinal));
+                _ordoUpProcess = TestProcess.Start(folder, "/bin/sh", ["-c", $"exec {command} --base-port {basePort}"]);
+                await _ordoUpProcess.WaitForOutputLineAsync(line => line.StartsWith("ready", StringComparison.Ordinal));
                 return [];
             }
 
@@ -229,8 +229,8 @@ public sealed partial class DocumentedCommandsTests
                 .Replace(command, match => $"localhost:{basePort + int.Parse(match.Groups["offset"].Value)}");
             var inputLines = expectedOutput
                 .Split('\n')
-                .Where(line => line.StartsWith(Prompt, StringComparison.Ordinal))
-                .Select(line => line[Prompt.Length..]);
+                .Where(line => line.StartsWith(InteractiveClientPrompt, StringComparison.Ordinal))
+                .Select(line => line[InteractiveClientPrompt.Length..]);
             var input = string.Concat(inputLines.Select(inputLine => inputLine + '\n'));
             var result = await TestProcess.RunAsync(folder, "/bin/sh", ["-c", localCommand], Environment, input);
             return [.. InsertEchoedInput(string.Join('\n', result.AssertSuccess()), inputLines).Split('\n')];
@@ -265,11 +265,11 @@ public sealed partial class DocumentedCommandsTests
 
         private async Task StopAsync()
         {
-            if (_up is not null)
+            if (_ordoUpProcess is not null)
             {
-                Assert.Equal(0, await _up.StopAsync());
-                await _up.DisposeAsync();
-                _up = null;
+                Assert.Equal(0, await _ordoUpProcess.StopAsync());
+                await _ordoUpProcess.DisposeAsync();
+                _ordoUpProcess = null;
             }
         }
     }

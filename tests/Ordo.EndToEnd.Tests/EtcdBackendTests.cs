@@ -12,7 +12,7 @@ namespace Ordo.EndToEnd.Tests;
 /// <summary>A cluster whose order comes from an etcd that is there already keeps the same promises.</summary>
 public sealed class EtcdBackendTests
 {
-    private const string Sequence = "once";
+    private const string SequenceName = "once";
 
     private static readonly Dictionary<string, int> SmallLogSettings = new()
     {
@@ -30,38 +30,40 @@ public sealed class EtcdBackendTests
         await using var client = new OrdoClient(
             new OrdoClientOptions
             {
-                Endpoints = [.. cluster.Members.Select(member => member.Address)],
+                Endpoints = [.. cluster.MemberClients.Select(member => member.Address)],
                 Timeout = Eventually.DefaultTimeout,
             }
         );
         var reads = new int[3];
         List<LoadCaller> callers =
         [
-            .. Enumerable.Range(0, 6).Select(number => HttpCallerFactory.Create(number, cluster.Members, Sequence)),
+            .. Enumerable
+                .Range(0, 6)
+                .Select(number => HttpCallerFactory.Create(number, cluster.MemberClients, SequenceName)),
             .. Enumerable
                 .Range(0, 24)
-                .Select(_ => new LoadCaller(async _ => (await client.GetSequence(Sequence).NextAsync(), 0))),
-            .. cluster.Members.Select(member => new LoadCaller(_ => NextAndReadAsync(member))),
+                .Select(_ => new LoadCaller(async _ => (await client.GetSequence(SequenceName).NextAsync(), 0))),
+            .. cluster.MemberClients.Select(member => new LoadCaller(_ => NextAndReadAsync(member))),
         ];
         using var stop = new CancellationTokenSource();
         var callerTasks = callers.ConvertAll(caller => Task.Run(() => caller.RunAsync(stop.Token)));
         try
         {
-            foreach (var member in cluster.Members)
+            foreach (var member in cluster.MemberClients)
             {
-                await cluster.KillAsync(member.Id);
-                await etcd.KillAsync(member.Id - 1); // One of them leads.
+                await cluster.KillMemberAsync(member.MemberId);
+                await etcd.KillServerAsync(member.MemberId - 1); // One of them leads.
                 await WaitForAllCallersToProgressAsync();
                 await etcd.RunEtcdctlAsync("put", "somebody-else", "writes, too");
                 await etcd.RunEtcdctlAsync("compact", $"{await etcd.GetRevisionAsync()}");
-                etcd.Start(member.Id - 1);
-                cluster.StartMember(member.Id);
+                etcd.StartServer(member.MemberId - 1);
+                cluster.StartMember(member.MemberId);
                 await cluster.WaitUntilReadyAsync();
                 await WaitForAllCallersToProgressAsync();
             }
 
-            await Task.WhenAll(Enumerable.Range(0, 3).Select(etcd.KillAsync));
-            Enumerable.Range(0, 3).ToList().ForEach(etcd.Start);
+            await Task.WhenAll(Enumerable.Range(0, 3).Select(etcd.KillServerAsync));
+            Enumerable.Range(0, 3).ToList().ForEach(etcd.StartServer);
             await WaitForAllCallersToProgressAsync();
             await Eventually.TrueAsync("the log is cut", etcd.IsLogTrimmedAsync);
             await Eventually.TrueAsync("each member has been read often", () =>
@@ -79,7 +81,7 @@ public sealed class EtcdBackendTests
         history.AssertRealTimeOrder();
         Assert.Equal(
             history.Count + 1,
-            await client.GetSequence(Sequence).NextAsync(TestContext.Current.CancellationToken)
+            await client.GetSequence(SequenceName).NextAsync(TestContext.Current.CancellationToken)
         );
 
         async Task WaitForAllCallersToProgressAsync()
@@ -94,14 +96,16 @@ public sealed class EtcdBackendTests
 
         async Task<(long, int)> NextAndReadAsync(MemberHttpClient reader)
         {
-            var id = await client.GetSequence(Sequence).NextAsync();
-            if (await reader.TrySendAsync(HttpMethod.Get, $"v1/sequences/{Sequence}") is { IsRetryable: false } read)
+            var id = await client.GetSequence(SequenceName).NextAsync();
+            if (
+                await reader.TrySendAsync(HttpMethod.Get, $"v1/sequences/{SequenceName}") is { IsRetryable: false } read
+            )
             {
                 Assert.True(
                     read.Json.GetProperty("last").GetInt64() >= id,
-                    $"After id {id} member {reader.Id} says {read.Body}"
+                    $"After id {id} member {reader.MemberId} says {read.Body}"
                 );
-                reads[reader.Id - 1]++;
+                reads[reader.MemberId - 1]++;
             }
 
             return (id, 0);
@@ -112,15 +116,27 @@ public sealed class EtcdBackendTests
     public async Task Up_bootstraps_on_etcd_and_resumes_after_a_restart()
     {
         await using var etcd = await EtcdTestCluster.StartAsync();
-        await using var cluster = await OrdoUpCluster.StartAsync(3, "--backend", "etcd", "--etcd", etcd.Addresses);
-        Assert.Equal(["1"], await cluster.GetOutputAsync("next", Sequence));
-        Assert.Equal(["1"], await cluster.GetOutputAsync("topic", "publish", "news", "hello"));
+        await using var cluster = await OrdoUpCluster.StartAsync(
+            3,
+            "--backend",
+            "etcd",
+            "--etcd",
+            etcd.ClientAddresses
+        );
+        Assert.Equal(["1"], await cluster.RunOrdoAndGetOutputAsync("next", SequenceName));
+        Assert.Equal(["1"], await cluster.RunOrdoAndGetOutputAsync("topic", "publish", "news", "hello"));
         Assert.NotEmpty(await etcd.RunEtcdctlAsync("get", "--prefix", "--keys-only", "ordo/log/"));
         await cluster.RestartAsync();
-        Assert.Equal(2, (await cluster.GetMember(3).NextAsync(Sequence)).FirstId);
+        Assert.Equal(2, (await cluster.GetMemberClient(3).NextIdsAsync(SequenceName)).FirstId);
         Assert.Equal(
             ["1\thello"],
-            await cluster.GetOutputAsync("topic", "read", "news", "--server", cluster.GetMember(2).Address)
+            await cluster.RunOrdoAndGetOutputAsync(
+                "topic",
+                "read",
+                "news",
+                "--server",
+                cluster.GetMemberClient(2).Address
+            )
         );
     }
 
@@ -131,17 +147,17 @@ public sealed class EtcdBackendTests
         await using var cluster = await OrdoServeCluster.StartAsync(2, prepare: cluster =>
             etcd.ConfigureAsBackend(cluster)
         );
-        var requests = await RequestReplayer.OpenAsync(cluster.GetMember(1), Sequence);
-        await requests.SendNewAsync(cluster.Members);
+        var requests = await RequestReplayer.OpenSessionAsync(cluster.GetMemberClient(1), SequenceName);
+        await requests.SendNewRequestsAsync(cluster.MemberClients);
         UnixProcess.Suspend(cluster.GetProcess(2).Id);
-        await etcd.KillAsync(0); // Or the news would wait in its socket.
-        etcd.Start(0);
+        await etcd.KillServerAsync(0); // Or the news would wait in its socket.
+        etcd.StartServer(0);
         await cluster.WaitUntilReadyAsync(1);
-        await requests.SendNewAsync([cluster.GetMember(1)]);
+        await requests.SendNewRequestsAsync([cluster.GetMemberClient(1)]);
         await etcd.RunEtcdctlAsync("compact", $"{await etcd.GetRevisionAsync()}");
         UnixProcess.Resume(cluster.GetProcess(2).Id);
         await cluster.WaitUntilReadyAsync(2);
-        await requests.AssertRetriesReturnSameIdsAsync([cluster.GetMember(2)]);
+        await requests.AssertRetriesReturnSameIdsAsync([cluster.GetMemberClient(2)]);
     }
 
     [Fact]
@@ -151,31 +167,34 @@ public sealed class EtcdBackendTests
         await using var cluster = await OrdoServeCluster.StartAsync(3, prepare: cluster =>
             etcd.ConfigureAsBackend(cluster)
         );
-        var requests = await RequestReplayer.OpenAsync(cluster.GetMember(1), Sequence);
-        await requests.SendNewAsync(cluster.Members);
-        await requests.AssertRetriesReturnSameIdsAsync(cluster.Members);
+        var requests = await RequestReplayer.OpenSessionAsync(cluster.GetMemberClient(1), SequenceName);
+        await requests.SendNewRequestsAsync(cluster.MemberClients);
+        await requests.AssertRetriesReturnSameIdsAsync(cluster.MemberClients);
 
-        await cluster.KillAsync(2);
-        await etcd.KillAsync(0);
-        await requests.AssertRetriesReturnSameIdsAsync([cluster.GetMember(1), cluster.GetMember(3)]);
+        await cluster.KillMemberAsync(2);
+        await etcd.KillServerAsync(0);
+        await requests.AssertRetriesReturnSameIdsAsync([cluster.GetMemberClient(1), cluster.GetMemberClient(3)]);
         cluster.StartMember(2);
         await cluster.WaitUntilReadyAsync();
-        await requests.SendNewAsync(cluster.Members);
+        await requests.SendNewRequestsAsync(cluster.MemberClients);
 
-        await etcd.KillAsync(1); // No majority is left.
-        var response = await cluster.GetMember(1).NextAsync(Sequence, "lost");
+        await etcd.KillServerAsync(1); // No majority is left.
+        var response = await cluster.GetMemberClient(1).NextIdsAsync(SequenceName, "lost");
         Assert.True(response.IsRetryable, response.Body);
-        etcd.Start(0);
-        etcd.Start(1);
+        etcd.StartServer(0);
+        etcd.StartServer(1);
         await cluster.WaitUntilReadyAsync();
-        await requests.AssertRetriesReturnSameIdsAsync(cluster.Members);
-        await requests.AssertKeyReuseRejectedAsync(cluster.Members);
+        await requests.AssertRetriesReturnSameIdsAsync(cluster.MemberClients);
+        await requests.AssertKeyReuseRejectedAsync(cluster.MemberClients);
 
-        await Task.WhenAll(cluster.Members.Select(member => cluster.KillAsync(member.Id)));
-        cluster.Members.ToList().ForEach(member => cluster.StartMember(member.Id));
+        await Task.WhenAll(cluster.MemberClients.Select(member => cluster.KillMemberAsync(member.MemberId)));
+        cluster.MemberClients.ToList().ForEach(member => cluster.StartMember(member.MemberId));
         await cluster.WaitUntilReadyAsync();
-        await requests.AssertRetriesReturnSameIdsAsync(cluster.Members);
-        Assert.Equal(requests.IssuedIdCount + 1, (await cluster.GetMember(2).NextAsync(Sequence, "lost")).FirstId);
+        await requests.AssertRetriesReturnSameIdsAsync(cluster.MemberClients);
+        Assert.Equal(
+            requests.IssuedIdCount + 1,
+            (await cluster.GetMemberClient(2).NextIdsAsync(SequenceName, "lost")).FirstId
+        );
     }
 
     [Fact]
@@ -185,18 +204,18 @@ public sealed class EtcdBackendTests
         await using var cluster = await OrdoServeCluster.StartAsync(3, SmallLogSettings, cluster =>
             etcd.ConfigureAsBackend(cluster)
         );
-        var requests = await RequestReplayer.OpenAsync(cluster.GetMember(1), Sequence);
-        await requests.SendNewAsync(cluster.Members);
+        var requests = await RequestReplayer.OpenSessionAsync(cluster.GetMemberClient(1), SequenceName);
+        await requests.SendNewRequestsAsync(cluster.MemberClients);
         await etcd.RunEtcdctlAsync("put", "somebody-else", "writes, too");
         await FillUntilLogTrimmedAsync(etcd, cluster);
 
-        await cluster.KillAsync(3);
-        await requests.SendNewAsync([cluster.GetMember(1), cluster.GetMember(2)]);
+        await cluster.KillMemberAsync(3);
+        await requests.SendNewRequestsAsync([cluster.GetMemberClient(1), cluster.GetMemberClient(2)]);
         await etcd.RunEtcdctlAsync("compact", $"{await etcd.GetRevisionAsync()}"); // By somebody else, who knows nothing of members.
         cluster.StartMember(3);
         await cluster.WaitUntilReadyAsync();
-        await requests.AssertRetriesReturnSameIdsAsync(cluster.Members);
-        await requests.AssertKeyReuseRejectedAsync(cluster.Members);
+        await requests.AssertRetriesReturnSameIdsAsync(cluster.MemberClients);
+        await requests.AssertKeyReuseRejectedAsync(cluster.MemberClients);
     }
 
     [Fact]
@@ -215,17 +234,22 @@ public sealed class EtcdBackendTests
                 SetMembers([1, 2, 3]);
             }
         );
-        var requests = await RequestReplayer.OpenAsync(cluster.GetMember(1), Sequence);
-        await requests.SendNewAsync(cluster.Members.Take(3).ToList());
+        var requests = await RequestReplayer.OpenSessionAsync(cluster.GetMemberClient(1), SequenceName);
+        await requests.SendNewRequestsAsync(cluster.MemberClients.Take(3).ToList());
         await FillUntilLogTrimmedAsync(etcd, cluster);
 
-        await Task.WhenAll(cluster.KillAsync(1), cluster.KillAsync(2), cluster.KillAsync(3)); // The disk of the third one is lost.
+        await Task.WhenAll(cluster.KillMemberAsync(1), cluster.KillMemberAsync(2), cluster.KillMemberAsync(3)); // The disk of the third one is lost.
         SetMembers([1, 2, 4]);
         new[] { 1, 2, 4 }.ToList().ForEach(member => cluster.StartMember(member));
         await cluster.WaitUntilReadyAsync(1, 2, 4);
-        IReadOnlyList<MemberHttpClient> members = [cluster.GetMember(4), cluster.GetMember(1), cluster.GetMember(2)];
+        IReadOnlyList<MemberHttpClient> members =
+        [
+            cluster.GetMemberClient(4),
+            cluster.GetMemberClient(1),
+            cluster.GetMemberClient(2),
+        ];
         await requests.AssertRetriesReturnSameIdsAsync(members);
-        await requests.SendNewAsync(members);
+        await requests.SendNewRequestsAsync(members);
         Assert.Empty(await etcd.RunEtcdctlAsync("get", "--prefix", "--keys-only", "ordo/snapshot/"));
 
         void SetMembers(int[] members)
@@ -249,13 +273,13 @@ public sealed class EtcdBackendTests
         await using var cluster = await OrdoServeCluster.StartAsync(3, prepare: cluster =>
             etcd.ConfigureAsBackend(cluster)
         );
-        await cluster.GetMember(1).NextAsync(Sequence);
+        await cluster.GetMemberClient(1).NextIdsAsync(SequenceName);
         await etcd.RunEtcdctlAsync("snapshot", "save", "old");
-        await cluster.GetMember(1).NextAsync(Sequence);
-        await cluster.GetMember(3).SendAsync(HttpMethod.Get, $"v1/sequences/{Sequence}"); // It has the second one, too.
+        await cluster.GetMemberClient(1).NextIdsAsync(SequenceName);
+        await cluster.GetMemberClient(3).SendAsync(HttpMethod.Get, $"v1/sequences/{SequenceName}"); // It has the second one, too.
         await cluster.GetProcess(3).StopAsync();
         Assert.NotEmpty(Directory.GetFiles(cluster.GetDataDirectory(3), "*.snap")); // It leaves no log behind.
-        await etcd.RestoreAsync("old");
+        await etcd.RestoreSnapshotAsync("old");
         Assert.Equal(1, await cluster.GetProcess(1).WaitForExitAsync());
         Assert.Contains("it was set back to an older snapshot", cluster.GetErrorLines(1)[^1], StringComparison.Ordinal);
         foreach (var member in new[] { 1, 3, 3 }) // Whatever starts them again, they have not forgotten.
@@ -269,18 +293,18 @@ public sealed class EtcdBackendTests
         }
 
         // What it has goes on below another prefix.
-        await cluster.KillAsync(2);
+        await cluster.KillMemberAsync(2);
         Directory.Delete(cluster.GetDataDirectory(2), recursive: true);
         Directory.Delete(cluster.GetDataDirectory(3), recursive: true);
-        await RecoverAsync(etcd, cluster);
-        foreach (var member in cluster.Members)
+        await RecoverClusterAsync(etcd, cluster);
+        foreach (var member in cluster.MemberClients)
         {
-            cluster.StartMember(member.Id);
-            await cluster.WaitUntilReadyAsync(member.Id);
+            cluster.StartMember(member.MemberId);
+            await cluster.WaitUntilReadyAsync(member.MemberId);
         }
 
-        Assert.Equal(13, (await cluster.GetMember(3).NextAsync(Sequence)).FirstId);
-        Assert.Equal(14, (await cluster.GetMember(1).NextAsync(Sequence)).FirstId);
+        Assert.Equal(13, (await cluster.GetMemberClient(3).NextIdsAsync(SequenceName)).FirstId);
+        Assert.Equal(14, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).FirstId);
     }
 
     [Fact]
@@ -290,9 +314,9 @@ public sealed class EtcdBackendTests
         await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
             etcd.ConfigureAsBackend(cluster)
         );
-        await cluster.GetMember(1).NextAsync(Sequence, count: 50);
+        await cluster.GetMemberClient(1).NextIdsAsync(SequenceName, count: 50);
         await etcd.RunEtcdctlAsync("snapshot", "save", "old");
-        await cluster.GetMember(1).NextAsync(Sequence);
+        await cluster.GetMemberClient(1).NextIdsAsync(SequenceName);
         var newestBatch = (await etcd.RunEtcdctlAsync("get", "--prefix", "--keys-only", "ordo/log/")).Last(line =>
             line.Length > 0
         )["ordo/log/".Length..];
@@ -300,14 +324,14 @@ public sealed class EtcdBackendTests
             File.ReadAllText(Path.Combine(cluster.GetDataDirectory(1), "etcd"))
                 .Contains(newestBatch, StringComparison.Ordinal)
         );
-        await cluster.KillAsync(1);
-        await etcd.RestoreAsync("old");
+        await cluster.KillMemberAsync(1);
+        await etcd.RestoreSnapshotAsync("old");
         Assert.Equal(1, await cluster.StartMember(1).WaitForExitAsync());
 
-        await RecoverAsync(etcd, cluster);
+        await RecoverClusterAsync(etcd, cluster);
         cluster.StartMember(1);
         await cluster.WaitUntilReadyAsync();
-        Assert.Equal(61, (await cluster.GetMember(1).NextAsync(Sequence)).FirstId);
+        Assert.Equal(61, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).FirstId);
     }
 
     [Fact]
@@ -354,14 +378,14 @@ public sealed class EtcdBackendTests
                         etcd.RunEtcdctlAsync("put", $"somebody-else-{number % 2}", new string('x', 100_000))
                     )
             );
-            response = await cluster.GetMember(1).NextAsync(Sequence);
+            response = await cluster.GetMemberClient(1).NextIdsAsync(SequenceName);
             return response.Status == HttpStatusCode.ServiceUnavailable;
         });
         Assert.Contains("--auto-compaction-retention", response!.Body, StringComparison.Ordinal);
         await etcd.RunEtcdctlAsync("del", "--prefix", "somebody-else");
         await etcd.RunEtcdctlAsync("compact", $"{await etcd.GetRevisionAsync()}");
         await Eventually.TrueAsync("commands are taken again", async () =>
-            (await cluster.GetMember(1).NextAsync(Sequence)).Status == HttpStatusCode.OK
+            (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).Status == HttpStatusCode.OK
         );
     }
 
@@ -377,12 +401,12 @@ public sealed class EtcdBackendTests
                 ("user", "ordo:secret"),
                 ("ca", etcd.CertificatePath),
                 ("certificate", etcd.CertificatePath),
-                ("key", etcd.KeyPath)
+                ("key", etcd.PrivateKeyPath)
             )
         );
-        Assert.Equal(1, (await cluster.GetMember(1).NextAsync(Sequence)).FirstId);
-        Assert.Equal(2, (await cluster.GetMember(2).NextAsync(Sequence)).FirstId);
-        await cluster.KillAsync(1);
+        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).FirstId);
+        Assert.Equal(2, (await cluster.GetMemberClient(2).NextIdsAsync(SequenceName)).FirstId);
+        await cluster.KillMemberAsync(1);
         var result = await TestProcess.RunOrdoAsync(
             cluster.Folder,
             "serve",
@@ -404,7 +428,7 @@ public sealed class EtcdBackendTests
         var settings = new Dictionary<string, string>
         {
             ["Ordo__backend"] = "etcd",
-            ["Ordo__etcd__servers"] = etcd.Addresses,
+            ["Ordo__etcd__servers"] = etcd.ClientAddresses,
             ["Count"] = "2",
             ["Interval"] = "00:00:00.01",
         };
@@ -447,8 +471,8 @@ public sealed class EtcdBackendTests
         await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
             etcd.ConfigureAsBackend(cluster)
         );
-        await cluster.GetMember(1).NextAsync(Sequence);
-        await cluster.KillAsync(1);
+        await cluster.GetMemberClient(1).NextIdsAsync(SequenceName);
+        await cluster.KillMemberAsync(1);
         var result = await TestProcess.RunOrdoAsync(
             cluster.Folder,
             "serve",
@@ -484,7 +508,7 @@ public sealed class EtcdBackendTests
         await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
             etcd.ConfigureAsBackend(cluster)
         );
-        await cluster.KillAsync(1);
+        await cluster.KillMemberAsync(1);
         var result = await TestProcess.RunOrdoAsync(
             cluster.Folder,
             "serve",
@@ -507,7 +531,7 @@ public sealed class EtcdBackendTests
             $$"""[{"id":1,"address":"127.0.0.1","apiPort":{{basePort}},"peerPort":{{basePort + 1}},"data":"a"},{"id":2,"address":"127.0.0.1","apiPort":{{basePort + 2}},"peerPort":{{basePort + 3}},"data":"b"}]""";
         File.WriteAllText(
             Path.Combine(cluster.Folder, "other.json"),
-            $$"""{"cluster":{"members":{{members}} },"backend":"etcd","etcd":{"servers":"{{etcd.Addresses}}"} }"""
+            $$"""{"cluster":{"members":{{members}} },"backend":"etcd","etcd":{"servers":"{{etcd.ClientAddresses}}"} }"""
         );
         var second = await TestProcess.RunOrdoAsync(
             cluster.Folder,
@@ -535,15 +559,18 @@ public sealed class EtcdBackendTests
             prepare: starting => etcd.ConfigureAsBackend(starting),
             membersToStart: 1
         );
-        cluster.Configure("etcd", new JsonObject { ["servers"] = etcd.Addresses, ["prefix"] = "mistyped/" });
+        cluster.SetConfigSection(
+            "etcd",
+            new JsonObject { ["servers"] = etcd.ClientAddresses, ["prefix"] = "mistyped/" }
+        );
         cluster.StartMember(2);
         await Eventually.TrueAsync("member 2 reports its peer", () =>
             cluster
                 .GetErrorLines(2)
                 .Any(line => line.Contains("member 1 already belongs to one", StringComparison.Ordinal))
         );
-        Assert.False(await cluster.GetMember(2).IsReadyAsync());
-        Assert.Equal(1, (await cluster.GetMember(1).NextAsync("invoices")).FirstId);
+        Assert.False(await cluster.GetMemberClient(2).IsReadyAsync());
+        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstId);
     }
 
     [Fact]
@@ -555,13 +582,13 @@ public sealed class EtcdBackendTests
             prepare: starting => etcd.ConfigureAsBackend(starting),
             membersToStart: 0
         );
-        using var stalledPeer = new TcpListener(IPAddress.Loopback, cluster.GetMember(2).PeerPort);
+        using var stalledPeer = new TcpListener(IPAddress.Loopback, cluster.GetMemberClient(2).PeerPort);
         stalledPeer.Start();
         cluster.StartMember(1);
         await Eventually.TrueAsync("member 1 reports its peer", () =>
             cluster.GetErrorLines(1).Any(line => line.Contains("member 2 may belong to one", StringComparison.Ordinal))
         );
-        Assert.False(await cluster.GetMember(1).IsReadyAsync());
+        Assert.False(await cluster.GetMemberClient(1).IsReadyAsync());
 
         stalledPeer.Stop();
         await cluster.WaitUntilReadyAsync(1);
@@ -571,7 +598,7 @@ public sealed class EtcdBackendTests
     public async Task Unreachable_etcd_and_missing_cluster_are_reported_in_log_and_response()
     {
         await using var etcd = await EtcdTestCluster.StartAsync();
-        await etcd.KillAsync(0);
+        await etcd.KillServerAsync(0);
         await using var cluster = await OrdoServeCluster.StartAsync(
             2,
             prepare: cluster => etcd.ConfigureAsBackend(cluster),
@@ -579,15 +606,15 @@ public sealed class EtcdBackendTests
         );
         await using var waitingMember = TestProcess.StartOrdo(cluster.Folder, "serve", "--member", "2");
         await AssertReportedAsync("whether etcd:servers is right");
-        etcd.Start(0);
+        etcd.StartServer(0);
         await AssertReportedAsync("See whether etcd:prefix is right");
         cluster.StartMember(1);
-        await Eventually.TrueAsync("member 2 is ready", cluster.GetMember(2).IsReadyAsync);
+        await Eventually.TrueAsync("member 2 is ready", cluster.GetMemberClient(2).IsReadyAsync);
 
         async Task AssertReportedAsync(string message)
         {
             await waitingMember.WaitForErrorLineAsync(line => line.Contains(message, StringComparison.Ordinal));
-            var response = await cluster.GetMember(2).NextAsync(Sequence);
+            var response = await cluster.GetMemberClient(2).NextIdsAsync(SequenceName);
             Assert.Equal(HttpStatusCode.ServiceUnavailable, response.Status);
             Assert.Contains(message, response.Body, StringComparison.Ordinal);
         }
@@ -600,13 +627,13 @@ public sealed class EtcdBackendTests
         await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
             etcd.ConfigureAsBackend(cluster)
         );
-        await cluster.KillAsync(1);
+        await cluster.KillMemberAsync(1);
         (await TestProcess.RunAsync(cluster.Folder, "cp", ["-r", cluster.GetDataDirectory(1), "copy"])).AssertSuccess();
         for (var start = 0; start < 2; start++)
         {
             cluster.StartMember(1);
             await cluster.WaitUntilReadyAsync();
-            await cluster.KillAsync(1);
+            await cluster.KillMemberAsync(1);
         }
 
         var result = await TestProcess.RunOrdoAsync(cluster.Folder, "serve", "--member", "1", "--data", "copy");
@@ -621,18 +648,18 @@ public sealed class EtcdBackendTests
         await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
             etcd.ConfigureAsBackend(cluster)
         );
-        await cluster.KillAsync(1);
+        await cluster.KillMemberAsync(1);
         await etcd.RunEtcdctlAsync("put", "ordo/clock", "1000000"); // As after years in which no member ran.
         cluster.StartMember(1);
         await cluster.WaitUntilReadyAsync();
-        Assert.Equal(1, (await cluster.GetMember(1).NextAsync(Sequence, "kept")).FirstId);
+        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName, "kept")).FirstId);
         await cluster.GetProcess(1).StopAsync();
 
-        await RecoverAsync(etcd, cluster);
+        await RecoverClusterAsync(etcd, cluster);
         cluster.StartMember(1);
         await cluster.WaitUntilReadyAsync();
-        Assert.Equal(12, (await cluster.GetMember(1).NextAsync(Sequence)).FirstId);
-        Assert.Equal(1, (await cluster.GetMember(1).NextAsync(Sequence, "kept")).FirstId);
+        Assert.Equal(12, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).FirstId);
+        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName, "kept")).FirstId);
     }
 
     /// <summary>Keeps three members busy until all have a snapshot, and what it covers has left etcd.</summary>
@@ -644,15 +671,15 @@ public sealed class EtcdBackendTests
                     .Range(0, 100)
                     .Select(number =>
                         cluster
-                            .Members[number % 3]
-                            .NextAsync(new string('n', 200), $"{Guid.NewGuid():N}".PadRight(200, 'k'))
+                            .MemberClients[number % 3]
+                            .NextIdsAsync(new string('n', 200), $"{Guid.NewGuid():N}".PadRight(200, 'k'))
                     )
             );
             return await etcd.IsLogTrimmedAsync();
         });
 
     /// <summary>Has what the first member holds go on below another prefix, ten ids further.</summary>
-    private static async Task RecoverAsync(EtcdTestCluster etcd, OrdoServeCluster cluster)
+    private static async Task RecoverClusterAsync(EtcdTestCluster etcd, OrdoServeCluster cluster)
     {
         Directory.Move(cluster.GetDataDirectory(1), $"{cluster.Folder}/left");
         etcd.ConfigureAsBackend(cluster, ("prefix", "again/"));

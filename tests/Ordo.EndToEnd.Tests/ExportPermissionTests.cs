@@ -13,13 +13,13 @@ public sealed class ExportPermissionTests
     public async Task Only_the_owner_can_access_archives_and_backups()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-        await cluster.GetOutputAsync("seq", "create", "invoices", "--format", "INV-{id}");
-        await cluster.GetOutputAsync("next", "invoices", "--date", "2026-06-01");
+        await cluster.RunOrdoAndGetOutputAsync("seq", "create", "invoices", "--format", "INV-{id}");
+        await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--date", "2026-06-01");
         File.WriteAllText(GetPath("again.backup.partial"), "A leftover with the default mode.");
 
-        await cluster.GetOutputAsync("seq", "register", "invoices", "--archive", "archive.csv");
-        await cluster.GetOutputAsync("backup", "again.backup");
-        await cluster.GetOutputAsync("backup", "backups/first.backup");
+        await cluster.RunOrdoAndGetOutputAsync("seq", "register", "invoices", "--archive", "archive.csv");
+        await cluster.RunOrdoAndGetOutputAsync("backup", "again.backup");
+        await cluster.RunOrdoAndGetOutputAsync("backup", "backups/first.backup");
 
         Assert.Equal(OwnerReadWrite, File.GetUnixFileMode(GetPath("archive.csv")));
         Assert.Equal(OwnerReadWrite, File.GetUnixFileMode(GetPath("again.backup")));

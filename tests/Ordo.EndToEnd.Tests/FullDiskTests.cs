@@ -6,7 +6,7 @@ namespace Ordo.EndToEnd.Tests;
 /// <summary>A member whose disk gets full refuses its own clients, and nothing else happens.</summary>
 public sealed class FullDiskTests
 {
-    private const string Sequence = "invoices";
+    private const string SequenceName = "invoices";
 
     /// <summary>The smallest files of the log: one of them fits on the small disk, a second one does not.</summary>
     private static readonly Dictionary<string, int> SmallSegmentSettings = new() { ["segmentBytes"] = 9 * 1024 * 1024 };
@@ -20,28 +20,29 @@ public sealed class FullDiskTests
         );
         var (ids, unresolvedKeys) = await FillDiskAsync(cluster);
 
-        var rejected = await cluster.GetMember(1).NextAsync(Sequence);
+        var rejected = await cluster.GetMemberClient(1).NextIdsAsync(SequenceName);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, rejected.Status);
         Assert.Contains("disk of this member is full. Free space", rejected.Body, StringComparison.Ordinal);
         await Eventually.TrueAsync("another member leads", async () => await cluster.WaitForLeaderAsync() != 1);
         foreach (var key in unresolvedKeys)
         {
             // What was under way when the disk got full is told as unknown, and asking again with its key settles it.
-            var retry = await cluster.GetMember(3).NextAsync(Sequence, key);
+            var retry = await cluster.GetMemberClient(3).NextIdsAsync(SequenceName, key);
             Assert.Equal(HttpStatusCode.OK, retry.Status);
             ids++;
         }
 
-        Assert.Equal(ids + 1, (await cluster.GetMember(2).NextAsync(Sequence)).FirstId);
-        Assert.Equal(ids + 2, (await cluster.GetMember(3).NextAsync(Sequence)).FirstId);
+        Assert.Equal(ids + 1, (await cluster.GetMemberClient(2).NextIdsAsync(SequenceName)).FirstId);
+        Assert.Equal(ids + 2, (await cluster.GetMemberClient(3).NextIdsAsync(SequenceName)).FirstId);
 
         disk!.Resize(mebibytes: 40);
         MemberResponse? response = null;
         await Eventually.TrueAsync("the member has room again", async () =>
-            (response = await cluster.GetMember(1).NextAsync(Sequence, "after-resize")).Status == HttpStatusCode.OK
+            (response = await cluster.GetMemberClient(1).NextIdsAsync(SequenceName, "after-resize")).Status
+            == HttpStatusCode.OK
         );
         Assert.Equal(ids + 3, response!.FirstId);
-        await Eventually.TrueAsync("the member is ready", cluster.GetMember(1).IsReadyAsync);
+        await Eventually.TrueAsync("the member is ready", cluster.GetMemberClient(1).IsReadyAsync);
     }
 
     [Fact]
@@ -85,7 +86,9 @@ public sealed class FullDiskTests
         for (var n = 1; n < 10_000; n++)
         {
             var keys = Enumerable.Range(1, 32).Select(i => $"{n}-{i}-".PadRight(200, 'k')).ToArray();
-            var responses = await Task.WhenAll(keys.Select(key => cluster.GetMember(1).NextAsync(Sequence, key)));
+            var responses = await Task.WhenAll(
+                keys.Select(key => cluster.GetMemberClient(1).NextIdsAsync(SequenceName, key))
+            );
             Assert.All(responses, response =>
                 Assert.True(
                     response.Status

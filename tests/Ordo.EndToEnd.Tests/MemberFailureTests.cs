@@ -14,23 +14,23 @@ public sealed class MemberFailureTests
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3, prepare: ConfigureLongElectionTimeout);
         var leader = await cluster.WaitForLeaderAsync();
-        Assert.All(cluster.Members, member =>
-            Assert.DoesNotContain(cluster.GetErrorLines(member.Id), OrdoServeCluster.IsWarning)
+        Assert.All(cluster.MemberClients, member =>
+            Assert.DoesNotContain(cluster.GetErrorLines(member.MemberId), OrdoServeCluster.IsWarningLogLine)
         );
 
-        await cluster.KillAsync(leader);
-        var others = cluster.Members.Where(member => member.Id != leader).ToList();
+        await cluster.KillMemberAsync(leader);
+        var others = cluster.MemberClients.Where(member => member.MemberId != leader).ToList();
         var newLeader = await MemberHttpClient
             .WaitForLeaderAsync(others)
             .WaitAsync(FailoverTimeout, TestContext.Current.CancellationToken);
-        Assert.Equal(1, (await cluster.GetMember(newLeader).NextAsync("invoices")).FirstId);
+        Assert.Equal(1, (await cluster.GetMemberClient(newLeader).NextIdsAsync("invoices")).FirstId);
     }
 
     [Fact]
     public async Task Member_with_a_missing_log_exits_and_the_others_keep_serving()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3);
-        await cluster.KillAsync(3);
+        await cluster.KillMemberAsync(3);
         foreach (var file in Directory.GetFiles(cluster.GetDataDirectory(3), "wal-*"))
         {
             File.Delete(file);
@@ -39,9 +39,9 @@ public sealed class MemberFailureTests
         var process = cluster.StartMember(3);
         Assert.Equal(1, await process.WaitForExitAsync());
         Assert.Contains("its log is gone. Put the files back", process.ErrorLines[^1], StringComparison.Ordinal);
-        Assert.Equal(1, (await cluster.GetMember(1).NextAsync("invoices")).FirstId);
+        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstId);
     }
 
     private static void ConfigureLongElectionTimeout(OrdoServeCluster cluster) =>
-        cluster.Configure("election", new JsonObject { ["timeoutMinMs"] = 10_000, ["timeoutMaxMs"] = 11_000 });
+        cluster.SetConfigSection("election", new JsonObject { ["timeoutMinMs"] = 10_000, ["timeoutMaxMs"] = 11_000 });
 }

@@ -22,9 +22,9 @@ public sealed class MembershipTests
         {
             var numbers = Enumerable
                 .Range(1, 3)
-                .Select(async number => (await cluster.GetMember(number).NextAsync("invoices")).FirstId);
+                .Select(async number => (await cluster.GetMemberClient(number).NextIdsAsync("invoices")).FirstId);
             Assert.Equal(3, (await Task.WhenAll(numbers)).Distinct().Count());
-            await cluster.KillAsync(id);
+            await cluster.KillMemberAsync(id);
             Directory.Delete(cluster.GetDataDirectory(id), recursive: true);
 
             // With two members left, a stall of either one ends the term. The command is idempotent, so it is repeated.
@@ -42,7 +42,7 @@ public sealed class MembershipTests
             await cluster.WaitUntilVoterAsync(id);
         }
 
-        Assert.Equal((3 * members) + 1, (await cluster.GetMember(2).NextAsync("invoices")).FirstId);
+        Assert.Equal((3 * members) + 1, (await cluster.GetMemberClient(2).NextIdsAsync("invoices")).FirstId);
     }
 
     [Fact]
@@ -53,13 +53,16 @@ public sealed class MembershipTests
             prepare: cluster =>
             {
                 // The commands below are sent once, and only to members 1 to 3, so the leader must not change.
-                cluster.Configure("election", new JsonObject { ["timeoutMinMs"] = 3000, ["timeoutMaxMs"] = 4000 });
+                cluster.SetConfigSection(
+                    "election",
+                    new JsonObject { ["timeoutMinMs"] = 3000, ["timeoutMaxMs"] = 4000 }
+                );
                 LimitInitialMembers(cluster, count: 3);
             },
             membersToStart: 3
         );
-        Assert.Equal(1, (await cluster.GetMember(1).NextAsync("invoices")).FirstId);
-        var address = $"127.0.0.1:{cluster.GetMember(4).PeerPort}";
+        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstId);
+        var address = $"127.0.0.1:{cluster.GetMemberClient(4).PeerPort}";
         (await RunClusterCommandAsync(cluster, "add", address)).AssertSingleError(1, $"No member answers at {address}");
 
         cluster.StartMember(4, bootstrap: false);
@@ -72,7 +75,7 @@ public sealed class MembershipTests
             StringComparison.Ordinal
         );
         await cluster.WaitUntilReadyAsync(4);
-        Assert.Equal(2, (await cluster.GetMember(4).NextAsync("invoices")).FirstId);
+        Assert.Equal(2, (await cluster.GetMemberClient(4).NextIdsAsync("invoices")).FirstId);
         (await RunClusterCommandAsync(cluster, "add", address)).AssertSingleError(
             1,
             "Member 4 belongs to the cluster already"
@@ -99,7 +102,7 @@ public sealed class MembershipTests
         await Eventually.TrueAsync("member 4 knows", () =>
             IsRejectedByMember4Async(cluster, "was removed from the cluster")
         );
-        Assert.Equal(3, (await cluster.GetMember(1).NextAsync("invoices")).FirstId);
+        Assert.Equal(3, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstId);
     }
 
     [Fact]
@@ -142,7 +145,7 @@ public sealed class MembershipTests
     public async Task Member_rejoins_after_changing_its_address()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3);
-        await cluster.KillAsync(3);
+        await cluster.KillMemberAsync(3);
         var newPort = MemberPorts.AllocateBasePort(1);
         var path = Path.Combine(cluster.Folder, "ordo.json");
         var file = JsonNode.Parse(await File.ReadAllTextAsync(path, TestContext.Current.CancellationToken))!;
@@ -157,14 +160,14 @@ public sealed class MembershipTests
         cluster.StartMember(3, bootstrap: false);
         using var movedMember = new MemberHttpClient(3, $"127.0.0.1:{newPort}");
         await Eventually.TrueAsync("the member is ready where it is now", movedMember.IsReadyAsync);
-        Assert.Equal(1, (await movedMember.NextAsync("invoices")).FirstId);
+        Assert.Equal(1, (await movedMember.NextIdsAsync("invoices")).FirstId);
         var leader = await MemberHttpClient.WaitForLeaderAsync([
-            cluster.GetMember(1),
-            cluster.GetMember(2),
+            cluster.GetMemberClient(1),
+            cluster.GetMemberClient(2),
             movedMember,
         ]);
-        await cluster.KillAsync(leader == 1 ? 2 : 1); // From now on it is needed.
-        Assert.Equal(2, (await movedMember.NextAsync("invoices")).FirstId);
+        await cluster.KillMemberAsync(leader == 1 ? 2 : 1); // From now on it is needed.
+        Assert.Equal(2, (await movedMember.NextIdsAsync("invoices")).FirstId);
     }
 
     [Fact]
@@ -191,7 +194,7 @@ public sealed class MembershipTests
         };
         for (var id = 1; id <= 3; id++)
         {
-            await cluster.KillAsync(id);
+            await cluster.KillMemberAsync(id);
             cluster.StartMember(id, bootstrap: false);
             await Eventually.TrueAsync($"member {id} listens", () =>
                 cluster.GetErrorLines(id).Any(line => line.Contains("listens at", StringComparison.Ordinal))
@@ -199,13 +202,13 @@ public sealed class MembershipTests
             var next = await TestProcess.RunAsync(
                 cluster.Folder,
                 Repository.OrdoExecutable,
-                ["next", "invoices", "--server", $"https://{cluster.GetMember(id).Address}"],
+                ["next", "invoices", "--server", $"https://{cluster.GetMemberClient(id).Address}"],
                 environment
             );
             Assert.Equal([$"{id}"], next.AssertSuccess());
         }
 
-        await cluster.KillAsync(1);
+        await cluster.KillMemberAsync(1);
         cluster.StartMember(1); // Without its certificate nobody talks to it any more.
         await Eventually.TrueAsync("it is told why", () =>
             cluster.GetErrorLines(1).Any(line => line.Contains("speak TLS only: set tls:ca", StringComparison.Ordinal))
@@ -220,7 +223,7 @@ public sealed class MembershipTests
             1,
             "Member 1 has the only vote. Add another member first."
         );
-        Assert.Equal(1, (await cluster.GetMember(1).NextAsync("invoices")).FirstId);
+        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstId);
     }
 
     private static Task<ProcessResult> RunClusterCommandAsync(
@@ -235,12 +238,15 @@ public sealed class MembershipTests
                 command,
                 .. arguments,
                 "--server",
-                string.Join(',', cluster.Members.Where(member => member.Id < 4).Select(member => member.Address)),
+                string.Join(
+                    ',',
+                    cluster.MemberClients.Where(member => member.MemberId < 4).Select(member => member.Address)
+                ),
             ]
         );
 
     private static async Task<bool> IsRejectedByMember4Async(OrdoServeCluster cluster, string reason) =>
-        await cluster.GetMember(4).TryNextAsync("invoices") is { } response
+        await cluster.GetMemberClient(4).TryNextIdsAsync("invoices") is { } response
         && response.Body.Contains(reason, StringComparison.Ordinal);
 
     private static void SetClusterName(OrdoServeCluster cluster, string name)

@@ -52,7 +52,7 @@ public sealed class MemoryLimitTests
                 environment
             );
             await Eventually.TrueAsync("the member is ready", async () =>
-                process.Exited.IsCompleted || await api.IsReadyAsync()
+                process.ExitCodeTask.IsCompleted || await api.IsReadyAsync()
             );
             return process;
         }

@@ -13,9 +13,9 @@ namespace Ordo.EndToEnd.Tests;
 [Tier(TestTier.All)]
 public sealed class MixedVersionsTests
 {
-    private const string NoBaselineSkipReason = "No earlier build uses the current storage and peer formats yet.";
-    private const string Sequence = "invoices";
-    private const string Topic = "news";
+    private const string NoOlderVersionSkipReason = "No earlier build uses the current storage and peer formats yet.";
+    private const string SequenceName = "invoices";
+    private const string TopicName = "news";
     private const int CallerCount = 32;
 
     /// <summary>
@@ -27,42 +27,46 @@ public sealed class MixedVersionsTests
     /// First two of the three are old; then one, none, and at last another one, which goes back. No call fails, and
     /// none has a key.
     /// </summary>
-    [Fact(Skip = NoBaselineSkipReason)]
+    [Fact(Skip = NoOlderVersionSkipReason)]
     public async Task Rolling_upgrade_and_downgrade_of_one_member_fail_no_call()
     {
-        var baseline = await BaselineBuild.GetExecutableWithoutTopicsAsync();
-        await using var cluster = await StartAsync(baseline, 1, 2);
+        var baseline = await OlderVersionBuild.GetExecutableWithoutTopicsAsync();
+        await using var cluster = await StartMixedClusterAsync(baseline, 1, 2);
         await using var first = CreateClient(
             Eventually.DefaultTimeout,
-            cluster.GetMember(1),
-            cluster.GetMember(2),
-            cluster.GetMember(3)
+            cluster.GetMemberClient(1),
+            cluster.GetMemberClient(2),
+            cluster.GetMemberClient(3)
         );
         await using var second = CreateClient(
             Eventually.DefaultTimeout,
-            cluster.GetMember(2),
-            cluster.GetMember(3),
-            cluster.GetMember(1)
+            cluster.GetMemberClient(2),
+            cluster.GetMemberClient(3),
+            cluster.GetMemberClient(1)
         );
         await using var third = CreateClient(
             Eventually.DefaultTimeout,
-            cluster.GetMember(3),
-            cluster.GetMember(1),
-            cluster.GetMember(2)
+            cluster.GetMemberClient(3),
+            cluster.GetMemberClient(1),
+            cluster.GetMemberClient(2)
         );
         OrdoClient[] clients = [first, second, third];
         var callers = Enumerable
             .Range(0, CallerCount)
             .Select(number => new LoadCaller(async _ =>
-                (await clients[number % clients.Length].GetSequence(Sequence).NextAsync(), 0)
+                (await clients[number % clients.Length].GetSequence(SequenceName).NextAsync(), 0)
             ))
             .ToList();
         using var stop = new CancellationTokenSource();
         var loadTask = Task.WhenAll(callers.Select(caller => caller.RunAsync(stop.Token)));
-        foreach (var member in cluster.Members)
+        foreach (var member in cluster.MemberClients)
         {
             await WaitForMoreIdsAsync(callers, loadTask);
-            await RestartWithExecutableAsync(cluster, member.Id, member.Id == 3 ? baseline : Repository.OrdoExecutable);
+            await RestartWithExecutableAsync(
+                cluster,
+                member.MemberId,
+                member.MemberId == 3 ? baseline : Repository.OrdoExecutable
+            );
         }
 
         await WaitForMoreIdsAsync(callers, loadTask);
@@ -74,16 +78,16 @@ public sealed class MixedVersionsTests
         await AssertStatesEqualAsync(cluster, history.Count);
     }
 
-    [Fact(Skip = NoBaselineSkipReason)]
+    [Fact(Skip = NoOlderVersionSkipReason)]
     public async Task Topics_require_all_members_upgraded_and_then_prevent_downgrade()
     {
-        var baseline = await BaselineBuild.GetExecutableWithoutTopicsAsync();
-        await using var cluster = await StartAsync(baseline, 1, 2);
+        var baseline = await OlderVersionBuild.GetExecutableWithoutTopicsAsync();
+        await using var cluster = await StartMixedClusterAsync(baseline, 1, 2);
         var startedAt = Stopwatch.GetTimestamp();
         foreach (var oldMember in new[] { 1, 2 })
         {
             await AssertPublishUnavailableAsync(cluster, oldMember);
-            Assert.Equal(oldMember, (await cluster.GetMember(oldMember).NextAsync(Sequence)).FirstId);
+            Assert.Equal(oldMember, (await cluster.GetMemberClient(oldMember).NextIdsAsync(SequenceName)).FirstId);
             var log = (
                 await TestProcess.RunAsync(cluster.Folder, baseline, ["wal", cluster.GetDataDirectory(oldMember)])
             ).AssertSuccess();
@@ -95,39 +99,39 @@ public sealed class MixedVersionsTests
             await RestartWithExecutableAsync(cluster, oldMember, Repository.OrdoExecutable);
         }
 
-        foreach (var member in cluster.Members)
+        foreach (var member in cluster.MemberClients)
         {
             using var client = CreateClient(Eventually.DefaultTimeout, member);
             Assert.Equal(
-                member.Id,
+                member.MemberId,
                 await client
-                    .GetTopic(Topic)
+                    .GetTopic(TopicName)
                     .PublishAsync("hello", cancellationToken: TestContext.Current.CancellationToken)
             );
         }
 
         await AssertStatesEqualAsync(cluster, ids: 2);
-        await AssertBaselineRejectsDirectoryAsync(cluster, baseline, member: 3);
+        await AssertOlderVersionRejectsDirectoryAsync(cluster, baseline, member: 3);
     }
 
-    private static Task<OrdoServeCluster> StartAsync(string baseline, params int[] oldMembers) =>
+    private static Task<OrdoServeCluster> StartMixedClusterAsync(string baseline, params int[] oldMembers) =>
         OrdoServeCluster.StartAsync(3, prepare: cluster =>
-            Array.ForEach(oldMembers, member => cluster.SetExecutable(baseline, member))
+            Array.ForEach(oldMembers, member => cluster.SetMemberExecutable(baseline, member))
         );
 
     private static async Task RestartWithExecutableAsync(OrdoServeCluster cluster, int member, string executable)
     {
         Assert.Equal(0, await cluster.GetProcess(member).StopAsync());
-        cluster.SetExecutable(executable, member);
+        cluster.SetMemberExecutable(executable, member);
         cluster.StartMember(member);
         await cluster.WaitUntilReadyAsync(member);
     }
 
     private static async Task WaitForMoreIdsAsync(IReadOnlyList<LoadCaller> callers, Task loadTask)
     {
-        var targetCount = callers.Sum(caller => caller.Count) + IdsBetweenUpgrades;
+        var targetCount = callers.Sum(caller => caller.CompletedCallCount) + IdsBetweenUpgrades;
         await Eventually.TrueAsync("ids are given", () =>
-            loadTask.IsFaulted || callers.Sum(caller => caller.Count) >= targetCount
+            loadTask.IsFaulted || callers.Sum(caller => caller.CompletedCallCount) >= targetCount
         );
         if (loadTask.IsFaulted)
         {
@@ -142,14 +146,14 @@ public sealed class MixedVersionsTests
     private static async Task AssertPublishUnavailableAsync(OrdoServeCluster cluster, int oldMember)
     {
         await Task.WhenAll(
-            cluster.Members.Select(async member =>
+            cluster.MemberClients.Select(async member =>
             {
                 using var client = CreateClient(TimeSpan.FromSeconds(3), member);
-                await Eventually.TrueAsync($"member {member.Id} says whom to update", async () =>
+                await Eventually.TrueAsync($"member {member.MemberId} says whom to update", async () =>
                 {
                     // On a busy machine a call can end before it has an answer.
                     var exception = await Assert.ThrowsAnyAsync<OrdoException>(async () =>
-                        await client.GetTopic(Topic).PublishAsync("hello")
+                        await client.GetTopic(TopicName).PublishAsync("hello")
                     );
                     return exception is OrdoUnavailableException
                         && exception.Message.EndsWith(
@@ -161,7 +165,7 @@ public sealed class MixedVersionsTests
         );
         Assert.Equal(
             HttpStatusCode.NotFound,
-            (await cluster.GetMember(oldMember).SendAsync(HttpMethod.Get, $"v1/sequences/{Topic}")).Status
+            (await cluster.GetMemberClient(oldMember).SendAsync(HttpMethod.Get, $"v1/sequences/{TopicName}")).Status
         );
     }
 
@@ -170,19 +174,22 @@ public sealed class MixedVersionsTests
     /// </summary>
     private static async Task AssertStatesEqualAsync(OrdoServeCluster cluster, long ids)
     {
-        foreach (var member in cluster.Members)
+        foreach (var member in cluster.MemberClients)
         {
-            Assert.Equal(++ids, (await member.NextAsync(Sequence)).FirstId);
-            foreach (var observer in cluster.Members)
+            Assert.Equal(++ids, (await member.NextIdsAsync(SequenceName)).FirstId);
+            foreach (var observer in cluster.MemberClients)
             {
-                await Eventually.TrueAsync($"all are equally far, says member {observer.Id}", () =>
+                await Eventually.TrueAsync($"all are equally far, says member {observer.MemberId}", () =>
                     ReportsEqualAppliedIndexesAsync(observer)
                 );
             }
         }
 
-        Assert.All(cluster.Members, member =>
-            Assert.False(cluster.GetProcess(member.Id).Exited.IsCompleted, $"Member {member.Id} has ended.")
+        Assert.All(cluster.MemberClients, member =>
+            Assert.False(
+                cluster.GetProcess(member.MemberId).ExitCodeTask.IsCompleted,
+                $"Member {member.MemberId} has ended."
+            )
         );
     }
 
@@ -197,14 +204,18 @@ public sealed class MixedVersionsTests
                 .Count() == 1;
     }
 
-    private static async Task AssertBaselineRejectsDirectoryAsync(OrdoServeCluster cluster, string baseline, int member)
+    private static async Task AssertOlderVersionRejectsDirectoryAsync(
+        OrdoServeCluster cluster,
+        string baseline,
+        int member
+    )
     {
         await Eventually.TrueAsync("a snapshot with the level", () =>
             Directory.GetFiles(cluster.GetDataDirectory(member), "snapshot-*").Length > 0
         );
         Assert.Equal(0, await cluster.GetProcess(member).StopAsync());
         var before = HashFiles(cluster.GetDataDirectory(member));
-        cluster.SetExecutable(baseline, member);
+        cluster.SetMemberExecutable(baseline, member);
         Assert.Contains(
             "has format version 4; this program reads versions 2 to 3",
             await GetStartupErrorAsync(),
@@ -220,7 +231,7 @@ public sealed class MixedVersionsTests
             await GetStartupErrorAsync(),
             StringComparison.Ordinal
         );
-        cluster.SetExecutable(Repository.OrdoExecutable, member);
+        cluster.SetMemberExecutable(Repository.OrdoExecutable, member);
         cluster.StartMember(member);
         await cluster.WaitUntilReadyAsync(member);
 

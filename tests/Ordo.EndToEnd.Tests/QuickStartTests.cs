@@ -12,15 +12,18 @@ public sealed class QuickStartTests
     {
         await using var cluster = await OrdoUpCluster.StartAsync();
 
-        Assert.Equal(["1", "2", "3", "4", "5"], await cluster.GetOutputAsync("next", "invoices", "--count", "5"));
-        var response = await cluster.GetMember(1).NextAsync("invoices");
+        Assert.Equal(
+            ["1", "2", "3", "4", "5"],
+            await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--count", "5")
+        );
+        var response = await cluster.GetMemberClient(1).NextIdsAsync("invoices");
         Assert.Equal(HttpStatusCode.OK, response.Status);
         Assert.Equal("""{"name":"invoices","first":6,"last":6}""", response.Body);
-        foreach (var member in cluster.Members)
+        foreach (var member in cluster.MemberClients)
         {
             Assert.Equal(
-                [$"{6 + member.Id}"],
-                await cluster.GetOutputAsync("next", "invoices", "--server", member.Address)
+                [$"{6 + member.MemberId}"],
+                await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--server", member.Address)
             );
         }
     }
@@ -31,13 +34,13 @@ public sealed class QuickStartTests
         const string prompt = "Type 'get' to trigger get_id() or 'quit' to exit: ";
         await using var cluster = await OrdoUpCluster.StartAsync();
 
-        var quitResult = await cluster.RunWithInputAsync("get\nwhat?\n\nget\nquit\nget\n", "client");
+        var quitResult = await cluster.RunOrdoWithInputAsync("get\nwhat?\n\nget\nquit\nget\n", "client");
         Assert.Equal(
             $"{prompt}Received id: 1\n{prompt}{prompt}{prompt}Received id: 2\n{prompt}",
             string.Join('\n', quitResult.AssertSuccess())
         );
 
-        var endOfInputResult = await cluster.RunWithInputAsync("get", "client", "--sequence", "tickets");
+        var endOfInputResult = await cluster.RunOrdoWithInputAsync("get", "client", "--sequence", "tickets");
         Assert.Equal($"{prompt}Received id: 1\n{prompt}", string.Join('\n', endOfInputResult.AssertSuccess()));
     }
 
@@ -46,7 +49,10 @@ public sealed class QuickStartTests
     {
         await using var cluster = await OrdoUpCluster.StartAsync();
 
-        Assert.Equal(["1", "2"], await cluster.GetOutputAsync("next", "orders", "--count", "2", "--key", "order-4711"));
+        Assert.Equal(
+            ["1", "2"],
+            await cluster.RunOrdoAndGetOutputAsync("next", "orders", "--count", "2", "--key", "order-4711")
+        );
         string[] retryArguments =
         [
             "next",
@@ -56,10 +62,10 @@ public sealed class QuickStartTests
             "--key",
             "order-4711",
             "--server",
-            cluster.GetMember(3).Address,
+            cluster.GetMemberClient(3).Address,
         ];
-        Assert.Equal(["1", "2"], await cluster.GetOutputAsync(retryArguments));
-        Assert.Equal(["3"], await cluster.GetOutputAsync("next", "orders"));
+        Assert.Equal(["1", "2"], await cluster.RunOrdoAndGetOutputAsync(retryArguments));
+        Assert.Equal(["3"], await cluster.RunOrdoAndGetOutputAsync("next", "orders"));
         (await cluster.RunOrdoAsync("next", "orders", "--count", "3", "--key", "order-4711")).AssertSingleError(
             1,
             "key was used for another request"
@@ -67,11 +73,11 @@ public sealed class QuickStartTests
 
         // Without a key of the user the call has one of its own, which gives the same id again too.
         var report = JsonDocument
-            .Parse(Assert.Single(await cluster.GetOutputAsync("next", "orders", "--json")))
+            .Parse(Assert.Single(await cluster.RunOrdoAndGetOutputAsync("next", "orders", "--json")))
             .RootElement;
         Assert.Equal(
             ["4"],
-            await cluster.GetOutputAsync("next", "orders", "--key", report.GetProperty("key").GetString()!)
+            await cluster.RunOrdoAndGetOutputAsync("next", "orders", "--key", report.GetProperty("key").GetString()!)
         );
     }
 
@@ -79,12 +85,12 @@ public sealed class QuickStartTests
     public async Task Sequence_continues_after_a_cluster_restart()
     {
         await using var cluster = await OrdoUpCluster.StartAsync();
-        Assert.Equal(["1", "2", "3"], await cluster.GetOutputAsync("next", "invoices", "--count", "3"));
+        Assert.Equal(["1", "2", "3"], await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--count", "3"));
 
         Assert.Equal(0, await cluster.UpProcess.StopAsync());
         await cluster.RestartAsync();
 
-        Assert.Equal(["4"], await cluster.GetOutputAsync("next", "invoices"));
+        Assert.Equal(["4"], await cluster.RunOrdoAndGetOutputAsync("next", "invoices"));
     }
 
     [Fact]
@@ -98,7 +104,7 @@ public sealed class QuickStartTests
             () => $"the status names the leader: {lines[0]}",
             async () =>
             {
-                lines = await cluster.GetOutputAsync("cluster", "status");
+                lines = await cluster.RunOrdoAndGetOutputAsync("cluster", "status");
                 return lines[0]
                     .StartsWith(
                         $"leader: member {await cluster.WaitForLeaderAsync()}, term ",
@@ -107,8 +113,8 @@ public sealed class QuickStartTests
             }
         );
         Assert.Equal(5, lines.Count);
-        Assert.All(cluster.Members, member =>
-            Assert.Matches($"^{member.Id} .* {member.Address}$", lines[member.Id + 1])
+        Assert.All(cluster.MemberClients, member =>
+            Assert.Matches($"^{member.MemberId} .* {member.Address}$", lines[member.MemberId + 1])
         );
     }
 }

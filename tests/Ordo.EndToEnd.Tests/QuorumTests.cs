@@ -12,34 +12,34 @@ public sealed class QuorumTests
     public async Task Sequence_survives_the_loss_of_a_minority_and_then_a_full_crash(int size)
     {
         await using var cluster = await OrdoServeCluster.StartAsync(size);
-        var running = cluster.Members.ToList();
-        Assert.Equal(1, await NextAsync(running[0], "before"));
+        var running = cluster.MemberClients.ToList();
+        Assert.Equal(1, await NextIdAsync(running[0], "before"));
 
         for (var lost = 0; lost < size / 2; lost++)
         {
             var leader = await MemberHttpClient.WaitForLeaderAsync(running);
-            await cluster.KillAsync(leader);
-            running.Remove(cluster.GetMember(leader));
+            await cluster.KillMemberAsync(leader);
+            running.Remove(cluster.GetMemberClient(leader));
         }
 
-        Assert.Equal(2, await NextAsync(running[0], "without the minority"));
+        Assert.Equal(2, await NextIdAsync(running[0], "without the minority"));
 
         foreach (var member in running)
         {
-            await cluster.KillAsync(member.Id);
+            await cluster.KillMemberAsync(member.MemberId);
         }
 
-        running.ForEach(member => cluster.StartMember(member.Id));
-        Assert.Equal(3, await NextAsync(running[0], "after the crash"));
+        running.ForEach(member => cluster.StartMember(member.MemberId));
+        Assert.Equal(3, await NextIdAsync(running[0], "after the crash"));
     }
 
     /// <summary>Requests an ID, and retries with the same idempotency key until the cluster responds.</summary>
-    private static async Task<long> NextAsync(MemberHttpClient member, string step)
+    private static async Task<long> NextIdAsync(MemberHttpClient member, string step)
     {
         MemberResponse? response = null;
         await Eventually.TrueAsync($"an ID is issued {step}", async () =>
         {
-            response = await member.TryNextAsync("invoices", idempotencyKey: step.Replace(' ', '-'));
+            response = await member.TryNextIdsAsync("invoices", idempotencyKey: step.Replace(' ', '-'));
             return response is { IsRetryable: false };
         });
         return response!.FirstId;

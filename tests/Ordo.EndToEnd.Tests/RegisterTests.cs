@@ -18,7 +18,7 @@ public sealed class RegisterTests
 
     private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
 
-    private sealed record Invoice(string Number, string Key, DateOnly Date);
+    private sealed record Invoice(string Number, string IdempotencyKey, DateOnly Date);
 
     [Fact]
     public async Task Invoices_are_numbered_by_year_without_gaps_across_the_new_year()
@@ -57,7 +57,7 @@ public sealed class RegisterTests
         );
         await oneThirdIssued.Task;
         var leader = await cluster.WaitForLeaderAsync();
-        await cluster.KillAsync(leader);
+        await cluster.KillMemberAsync(leader);
         cluster.StartMember(leader);
         await callerTasks;
 
@@ -73,10 +73,10 @@ public sealed class RegisterTests
             );
         }
 
-        await Task.WhenAll(cluster.Members.Select(member => cluster.KillAsync(member.Id)));
-        cluster.Members.ToList().ForEach(member => cluster.StartMember(member.Id));
+        await Task.WhenAll(cluster.MemberClients.Select(member => cluster.KillMemberAsync(member.MemberId)));
+        cluster.MemberClients.ToList().ForEach(member => cluster.StartMember(member.MemberId));
         await cluster.WaitUntilReadyAsync();
-        await AssertRegisterMatchesAsync(cluster, invoices, cluster.GetMember(2).Address);
+        await AssertRegisterMatchesAsync(cluster, invoices, cluster.GetMemberClient(2).Address);
         await using var retryClient = CreateClient(cluster, 3);
         var firstInvoice = invoices.First();
         Assert.Equal(
@@ -84,7 +84,11 @@ public sealed class RegisterTests
             (
                 await retryClient
                     .GetSequence("invoices")
-                    .NextAsync(new DateOnly(2028, 1, 1), firstInvoice.Key, cancellationToken: CancellationToken)
+                    .NextAsync(
+                        new DateOnly(2028, 1, 1),
+                        firstInvoice.IdempotencyKey,
+                        cancellationToken: CancellationToken
+                    )
             ).FormattedNumbers
         );
     }
@@ -93,7 +97,7 @@ public sealed class RegisterTests
     public async Task Restored_cluster_resumes_above_the_last_invoice_and_lists_lost_numbers()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-        await cluster.GetOutputAsync(
+        await cluster.RunOrdoAndGetOutputAsync(
             "seq",
             "create",
             "invoices",
@@ -102,10 +106,10 @@ public sealed class RegisterTests
             "--period",
             "year"
         );
-        await cluster.GetOutputAsync("next", "invoices", "--date", "2026-12-31", "--count", "2");
-        await cluster.GetOutputAsync("backup", "ordo.backup");
-        await cluster.GetOutputAsync("next", "invoices", "--date", "2026-12-31", "--count", "2");
-        await cluster.GetOutputAsync("next", "invoices", "--date", "2027-01-01");
+        await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--date", "2026-12-31", "--count", "2");
+        await cluster.RunOrdoAndGetOutputAsync("backup", "ordo.backup");
+        await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--date", "2026-12-31", "--count", "2");
+        await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--date", "2027-01-01");
 
         var port = MemberPorts.AllocateBasePort(1);
         (
@@ -149,10 +153,10 @@ public sealed class RegisterTests
     public async Task Archiving_to_a_full_disk_removes_nothing()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-        await cluster.GetOutputAsync("seq", "create", "tickets", "--format", "T{id}");
+        await cluster.RunOrdoAndGetOutputAsync("seq", "create", "tickets", "--format", "T{id}");
         for (var i = 0; i < 6; i++)
         {
-            await cluster.GetOutputAsync(
+            await cluster.RunOrdoAndGetOutputAsync(
                 "next",
                 "tickets",
                 "--date",
@@ -175,7 +179,7 @@ public sealed class RegisterTests
 
         Assert.Equal(
             ["archived 6000 numbers in tickets.csv"],
-            await cluster.GetOutputAsync("seq", "register", "tickets", "--archive", "tickets.csv")
+            await cluster.RunOrdoAndGetOutputAsync("seq", "register", "tickets", "--archive", "tickets.csv")
         );
         (await cluster.RunOrdoAsync("seq", "register", "tickets", "--archive", "tickets.csv")).AssertSingleError(
             1,
@@ -185,15 +189,15 @@ public sealed class RegisterTests
             6001,
             (await File.ReadAllLinesAsync(Path.Combine(cluster.Folder, "tickets.csv"), CancellationToken)).Length
         );
-        Assert.Equal(["T6001"], await cluster.GetOutputAsync("next", "tickets", "--date", "2026-12-31"));
+        Assert.Equal(["T6001"], await cluster.RunOrdoAndGetOutputAsync("next", "tickets", "--date", "2026-12-31"));
     }
 
     [Fact]
     public async Task Concurrent_archive_commands_lose_no_number()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-        await cluster.GetOutputAsync("seq", "create", "tickets", "--format", "T{id}");
-        await cluster.GetOutputAsync("next", "tickets", "--date", "2026-12-31", "--count", "1000");
+        await cluster.RunOrdoAndGetOutputAsync("seq", "create", "tickets", "--format", "T{id}");
+        await cluster.RunOrdoAndGetOutputAsync("next", "tickets", "--date", "2026-12-31", "--count", "1000");
         var results = await Task.WhenAll(
             Enumerable
                 .Range(0, 2)
@@ -230,7 +234,7 @@ public sealed class RegisterTests
     public async Task Date_defaults_to_today_only_in_a_terminal()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-        await cluster.GetOutputAsync("seq", "create", "letters", "--format", "{yyyy}{MM}{dd}/{id}");
+        await cluster.RunOrdoAndGetOutputAsync("seq", "create", "letters", "--format", "{yyyy}{MM}{dd}/{id}");
         (await cluster.RunOrdoAsync("next", "letters")).AssertSingleError(
             1,
             "say what the document is dated",
@@ -240,7 +244,11 @@ public sealed class RegisterTests
         var result = await TestProcess.RunAsync(
             Path.GetTempPath(),
             "script",
-            ["-qec", $"'{Repository.OrdoExecutable}' next letters --server {cluster.GetMember(1).Address}", "/dev/null"]
+            [
+                "-qec",
+                $"'{Repository.OrdoExecutable}' next letters --server {cluster.GetMemberClient(1).Address}",
+                "/dev/null",
+            ]
         );
         Assert.Contains(
             result.OutputLines.Single().Trim(),
@@ -252,7 +260,7 @@ public sealed class RegisterTests
     public async Task Warns_when_a_chronological_sequence_adjusts_the_date()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-        await cluster.GetOutputAsync(
+        await cluster.RunOrdoAndGetOutputAsync(
             "seq",
             "create",
             "letters",
@@ -277,7 +285,7 @@ public sealed class RegisterTests
     {
         await File.WriteAllLinesAsync(
             Path.Combine(cluster.Folder, "issued.csv"),
-            invoices.Select(invoice => $"{invoice.Number};{invoice.Key}").Prepend("number;order"),
+            invoices.Select(invoice => $"{invoice.Number};{invoice.IdempotencyKey}").Prepend("number;order"),
             CancellationToken
         );
         (
@@ -300,9 +308,9 @@ public sealed class RegisterTests
             {
                 Endpoints =
                 {
-                    cluster.GetMember(firstMember).Address,
-                    cluster.GetMember(1 + (firstMember % 3)).Address,
-                    cluster.GetMember(1 + ((firstMember + 1) % 3)).Address,
+                    cluster.GetMemberClient(firstMember).Address,
+                    cluster.GetMemberClient(1 + (firstMember % 3)).Address,
+                    cluster.GetMemberClient(1 + ((firstMember + 1) % 3)).Address,
                 },
                 Timeout = TimeSpan.FromMinutes(1),
             }

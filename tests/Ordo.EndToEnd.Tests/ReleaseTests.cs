@@ -23,10 +23,10 @@ public sealed class ReleaseTests : IDisposable
             [Version, "--out", "."],
             environment
         );
-        var exitCode = await release.Exited.WaitAsync(TestContext.Current.CancellationToken);
+        var exitCode = await release.ExitCodeTask.WaitAsync(TestContext.Current.CancellationToken);
         Assert.True(exitCode == 0, string.Join('\n', [.. release.OutputLines, .. release.ErrorLines]));
 
-        await RunAsync("sha256sum", "--check", "--strict", "SHA256SUMS");
+        await RunProgramAsync("sha256sum", "--check", "--strict", "SHA256SUMS");
         Assert.Contains($"Ordo.Client.{Version}.nupkg", _folder.EntryNames);
         Assert.Contains($"Ordo.Server.{Version}.nupkg", _folder.EntryNames);
         await using var lab = await ZipFile.OpenReadAsync(_folder["lab.zip"], TestContext.Current.CancellationToken);
@@ -40,7 +40,7 @@ public sealed class ReleaseTests : IDisposable
     private async Task VerifyArchiveAsync(string name, bool hasReferenceSystems)
     {
         var releaseFolder = _folder[$"{name}-{Version}-linux-x64"];
-        await RunAsync("tar", "-xzf", $"{releaseFolder}.tar.gz");
+        await RunProgramAsync("tar", "-xzf", $"{releaseFolder}.tar.gz");
         Assert.True(File.Exists(Path.Combine(releaseFolder, "LICENSE")));
         Assert.True(File.Exists(Path.Combine(releaseFolder, "ordo.service")));
         Assert.Contains(
@@ -50,8 +50,8 @@ public sealed class ReleaseTests : IDisposable
         );
 
         var ordo = Path.Combine(releaseFolder, "ordo");
-        Assert.StartsWith(Version, Assert.Single(await RunAsync(ordo, "--version")), StringComparison.Ordinal);
-        var help = await RunAsync(ordo, "--help");
+        Assert.StartsWith(Version, Assert.Single(await RunProgramAsync(ordo, "--version")), StringComparison.Ordinal);
+        var help = await RunProgramAsync(ordo, "--help");
         Assert.Equal(hasReferenceSystems, help.Any(line => line.StartsWith("  chord ", StringComparison.Ordinal)));
 
         var basePort = Clusters.MemberPorts.AllocateBasePort(members: 1);
@@ -61,10 +61,10 @@ public sealed class ReleaseTests : IDisposable
             ["up", "--members", "1", "--base-port", $"{basePort}"]
         );
         await up.WaitForOutputLineAsync(line => line.StartsWith("ready", StringComparison.Ordinal));
-        Assert.Equal(["1"], await RunAsync(ordo, "next", "invoices", "--server", $"127.0.0.1:{basePort + 10}"));
+        Assert.Equal(["1"], await RunProgramAsync(ordo, "next", "invoices", "--server", $"127.0.0.1:{basePort + 10}"));
         Assert.Equal(0, await up.StopAsync());
     }
 
-    private async Task<IReadOnlyList<string>> RunAsync(string program, params IReadOnlyList<string> arguments) =>
+    private async Task<IReadOnlyList<string>> RunProgramAsync(string program, params IReadOnlyList<string> arguments) =>
         (await TestProcess.RunAsync(_folder.Path, program, arguments)).AssertSuccess();
 }

@@ -16,7 +16,7 @@ public sealed class RepairTests
         var history = await RunLoadDuringAsync(cluster, async () =>
         {
             var corruptMember = await cluster.WaitForLeaderAsync();
-            await cluster.KillAsync(corruptMember);
+            await cluster.KillMemberAsync(corruptMember);
             FlipBit(Path.Combine(cluster.GetDataDirectory(corruptMember), FirstSegmentName));
             cluster.StartMember(corruptMember);
             await Eventually.TrueAsync("the directory is set aside", () =>
@@ -25,7 +25,7 @@ public sealed class RepairTests
             await cluster.WaitUntilVoterAsync(corruptMember);
             await cluster.WaitUntilReadyAsync(corruptMember);
 
-            await cluster.KillAsync(await cluster.WaitForLeaderAsync()); // Its vote is needed from now on.
+            await cluster.KillMemberAsync(await cluster.WaitForLeaderAsync()); // Its vote is needed from now on.
         });
         history.AssertGapFree();
         history.AssertRealTimeOrder();
@@ -48,7 +48,7 @@ public sealed class RepairTests
                     )
             );
             await Eventually.TrueAsync("the log goes on without it", () => !File.Exists(log));
-            await cluster.KillAsync(corruptMember);
+            await cluster.KillMemberAsync(corruptMember);
             cluster.StartMember(corruptMember);
             await cluster.WaitUntilReadyAsync(corruptMember);
         });
@@ -71,16 +71,16 @@ public sealed class RepairTests
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         var callers = Enumerable
             .Range(0, 4)
-            .Select(number => HttpCallerFactory.Create(number, cluster.Members, "invoices"))
+            .Select(number => HttpCallerFactory.Create(number, cluster.MemberClients, "invoices"))
             .ToList();
         var callerTasks = callers.Select(caller => Task.Run(() => caller.RunAsync(stop.Token))).ToList();
         try
         {
-            await Eventually.TrueAsync("all have ids", () => callers.All(caller => caller.Count > 10));
+            await Eventually.TrueAsync("all have ids", () => callers.All(caller => caller.CompletedCallCount > 10));
             await action();
-            var before = callers.Select(caller => caller.Count).ToList();
+            var before = callers.Select(caller => caller.CompletedCallCount).ToList();
             await Eventually.TrueAsync("all go on", () =>
-                callers.Zip(before).All(caller => caller.First.Count > caller.Second + 1)
+                callers.Zip(before).All(caller => caller.First.CompletedCallCount > caller.Second + 1)
             );
         }
         finally

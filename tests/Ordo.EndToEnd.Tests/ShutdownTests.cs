@@ -20,7 +20,7 @@ public sealed class ShutdownTests
     public async Task Shutdown_completes_promptly_and_frees_the_ports(params string[] options)
     {
         await using var cluster = await OrdoUpCluster.StartAsync(3, options);
-        await cluster.GetMember(2).NextAsync("invoices", count: 7);
+        await cluster.GetMemberClient(2).NextIdsAsync("invoices", count: 7);
 
         var stopRequestedAt = Stopwatch.GetTimestamp();
         Assert.Equal(0, await cluster.UpProcess.StopAsync());
@@ -30,7 +30,7 @@ public sealed class ShutdownTests
             $"stop{string.Concat(options)}.txt",
             [$"stop of up {string.Join(' ', options)}: {elapsed.TotalMilliseconds:0} ms (bar: 5000 ms)"]
         );
-        Assert.True(MemberPorts.AreFree(cluster.Members), "Somebody still listens.");
+        Assert.True(MemberPorts.AreFree(cluster.MemberClients), "Somebody still listens.");
         Assert.True(elapsed < MaxShutdownTime, $"The stop took {elapsed}.");
         Assert.DoesNotContain(cluster.UpProcess.OutputLines, line =>
             line.Contains("\"ended\"", StringComparison.Ordinal)
@@ -42,11 +42,11 @@ public sealed class ShutdownTests
     {
         await using var cluster = await OrdoServeCluster.StartAsync(1);
         var process = cluster.GetProcess(1);
-        var api = cluster.GetMember(1);
+        var api = cluster.GetMemberClient(1);
         await Eventually.TrueAsync("it says where it listens", () =>
             process.ErrorLines.Any(line => line.Contains($"listens at {api.Address} (API)", StringComparison.Ordinal))
         );
-        UnixProcess.HangUp(process.Id);
+        UnixProcess.SendHangUpSignal(process.Id);
         Assert.Equal(0, await process.WaitForExitAsync());
     }
 
@@ -54,7 +54,7 @@ public sealed class ShutdownTests
     public async Task Serve_prints_its_address_and_configuration_as_JSON()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(1);
-        await cluster.KillAsync(1);
+        await cluster.KillMemberAsync(1);
         string[] serveArguments =
         [
             "serve",
@@ -79,7 +79,7 @@ public sealed class ShutdownTests
         await using var process = TestProcess.StartOrdo(cluster.Folder, serveArguments);
         await Eventually.TrueAsync("it says where it listens", () => process.OutputLines.Count > 0);
         Assert.Equal(
-            cluster.GetMember(1).Address,
+            cluster.GetMemberClient(1).Address,
             JsonDocument.Parse(process.OutputLines[0]).RootElement.GetProperty("api").GetString()
         );
     }
@@ -100,7 +100,7 @@ public sealed class ShutdownTests
     {
         await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
         UnixProcess.Kill(cluster.UpProcess.Id);
-        await Eventually.TrueAsync("all ports are free", () => MemberPorts.AreFree(cluster.Members));
+        await Eventually.TrueAsync("all ports are free", () => MemberPorts.AreFree(cluster.MemberClients));
     }
 
     [Fact]
@@ -109,12 +109,15 @@ public sealed class ShutdownTests
         await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
         var killedMember = await cluster.WaitForLeaderAsync();
         cluster.KillMember(killedMember);
-        var restartCommand = await cluster.WaitForRestartCommandAsync(killedMember);
+        var restartCommand = await cluster.WaitForPrintedRestartCommandAsync(killedMember);
         await cluster.WaitForLeaderAsync();
-        Assert.Equal(["1"], await cluster.GetOutputAsync("next", "invoices"));
+        Assert.Equal(["1"], await cluster.RunOrdoAndGetOutputAsync("next", "invoices"));
 
         await using var restarted = TestProcess.Start(cluster.Folder, "/bin/sh", ["-c", $"exec {restartCommand}"]);
-        await Eventually.TrueAsync($"member {killedMember} is ready", cluster.GetMember(killedMember).IsReadyAsync);
-        Assert.Equal(2, (await cluster.GetMember(killedMember).NextAsync("invoices")).FirstId);
+        await Eventually.TrueAsync(
+            $"member {killedMember} is ready",
+            cluster.GetMemberClient(killedMember).IsReadyAsync
+        );
+        Assert.Equal(2, (await cluster.GetMemberClient(killedMember).NextIdsAsync("invoices")).FirstId);
     }
 }

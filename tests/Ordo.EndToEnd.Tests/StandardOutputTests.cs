@@ -18,7 +18,7 @@ public sealed class StandardOutputTests
 
         // The two that were read, one more that nobody read, and those that were under way when the reader left: by no
         // means all that were asked for.
-        var next = Assert.Single(await cluster.GetOutputAsync("next", "default"));
+        var next = Assert.Single(await cluster.RunOrdoAndGetOutputAsync("next", "default"));
         Assert.InRange(int.Parse(next), 3, 2_000);
     }
 
@@ -28,8 +28,8 @@ public sealed class StandardOutputTests
         await using var cluster = await OrdoUpCluster.StartAsync(1);
         for (var i = 0; i < 5; i++)
         {
-            await cluster.GetOutputAsync("next", "default");
-            (await cluster.RunWithInputAsync("get\n", "client")).AssertSuccess();
+            await cluster.RunOrdoAndGetOutputAsync("next", "default");
+            (await cluster.RunOrdoWithInputAsync("get\n", "client")).AssertSuccess();
         }
 
         UnixProcess.Terminate(cluster.UpProcess.Id);

@@ -13,10 +13,10 @@ public sealed class StatusPageBrowserTests(ChromiumFixture chromium) : IClassFix
     {
         var page = await chromium.NewPageAsync();
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-        await cluster.GetOutputAsync("next", "invoices");
-        var token = (await cluster.GetOutputAsync("access", "grant", "admin", "--admin", ""))[0];
+        await cluster.RunOrdoAndGetOutputAsync("next", "invoices");
+        var token = (await cluster.RunOrdoAndGetOutputAsync("access", "grant", "admin", "--admin", ""))[0];
 
-        await page.GotoAsync($"http://{cluster.GetMember(1).Address}/");
+        await page.GotoAsync($"http://{cluster.GetMemberClient(1).Address}/");
         await Expect(page.Locator("#state")).ToHaveTextAsync("This cluster requires a token.");
         await EnterTokenAsync(page, "wrong");
         await Expect(page.Locator("#state")).ToHaveTextAsync("The token is not valid.");
@@ -33,8 +33,8 @@ public sealed class StatusPageBrowserTests(ChromiumFixture chromium) : IClassFix
     {
         var page = await chromium.NewPageAsync();
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-        await cluster.GetOutputAsync("topic", "publish", "news", "one");
-        var port = cluster.GetMember(1).ApiPort;
+        await cluster.RunOrdoAndGetOutputAsync("topic", "publish", "news", "one");
+        var port = cluster.GetMemberClient(1).ApiPort;
 
         // The health check at another name of the member serves as a foreign page without a content security policy.
         await page.GotoAsync($"http://foreign.localhost:{port}/health/live");

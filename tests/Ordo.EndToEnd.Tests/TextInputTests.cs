@@ -9,25 +9,25 @@ public sealed class TextInputTests
     public async Task Standard_input_may_start_with_a_byte_order_mark()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-        await cluster.GetOutputAsync("seq", "create", "invoices", "--format", "INV-{id}");
-        await cluster.GetOutputAsync("next", "invoices", "--date", "2026-06-01");
+        await cluster.RunOrdoAndGetOutputAsync("seq", "create", "invoices", "--format", "INV-{id}");
+        await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--date", "2026-06-01");
 
-        var check = $"./ordo seq check invoices --issued - --server {cluster.GetMember(1).Address}";
+        var check = $"./ordo seq check invoices --issued - --server {cluster.GetMemberClient(1).Address}";
         await using var shell = TestProcess.StartShell(cluster.Folder, $@"printf '\357\273\277INV-1\r\n' | {check}");
-        Assert.True(await shell.Exited == 0, string.Join('\n', [.. shell.OutputLines, .. shell.ErrorLines]));
+        Assert.True(await shell.ExitCodeTask == 0, string.Join('\n', [.. shell.OutputLines, .. shell.ErrorLines]));
     }
 
     [Fact]
     public async Task Export_with_escaped_numbers_matches_its_register()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-        await cluster.GetOutputAsync("seq", "create", "credits", "--format=+{id}");
-        await cluster.GetOutputAsync("next", "credits", "--date", "2026-06-01");
-        var export = await cluster.GetOutputAsync("seq", "register", "credits", "--csv");
+        await cluster.RunOrdoAndGetOutputAsync("seq", "create", "credits", "--format=+{id}");
+        await cluster.RunOrdoAndGetOutputAsync("next", "credits", "--date", "2026-06-01");
+        var export = await cluster.RunOrdoAndGetOutputAsync("seq", "register", "credits", "--csv");
         Assert.StartsWith("'+1,", export[1], StringComparison.Ordinal);
 
         (
-            await cluster.RunWithInputAsync(string.Join('\n', export), "seq", "check", "credits", "--issued", "-")
+            await cluster.RunOrdoWithInputAsync(string.Join('\n', export), "seq", "check", "credits", "--issued", "-")
         ).AssertSuccess();
     }
 
@@ -36,7 +36,7 @@ public sealed class TextInputTests
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
 
-        var client = $"./ordo client --server {cluster.GetMember(1).Address}";
+        var client = $"./ordo client --server {cluster.GetMemberClient(1).Address}";
         await using var shell = TestProcess.StartShell(cluster.Folder, $@"printf '\357\273\277get\r\n' | {client}");
 
         var output = (await shell.WaitForResultAsync()).AssertSuccess();

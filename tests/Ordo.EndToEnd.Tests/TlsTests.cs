@@ -25,7 +25,7 @@ public sealed class TlsTests
         await using var member = TestProcess.StartOrdo(folder.Path, "serve", "--member", "1", "--bootstrap");
         await Eventually.TrueAsync("the member leads", () =>
             member.ErrorLines.Any(line => line.Contains("Leader", StringComparison.Ordinal))
-            || member.Exited.IsCompleted
+            || member.ExitCodeTask.IsCompleted
         );
 
         var httpsUrl = $"https://127.0.0.1:{port}";

@@ -12,7 +12,7 @@ public sealed class TopicTests
     public async Task Follow_receives_each_message_once_when_its_member_is_killed()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
-        await cluster.GetOutputAsync("topic", "create", "news");
+        await cluster.RunOrdoAndGetOutputAsync("topic", "create", "news");
         await using var reader = StartOrdo(cluster, "topic", "read", "news", "--follow");
         await using var writer = StartOrdo(cluster, "topic", "publish", "news");
         await writer.WriteInputLineAsync("message 1");
@@ -36,29 +36,67 @@ public sealed class TopicTests
         await using var cluster = await OrdoUpCluster.StartAsync(1);
         Assert.Equal(
             ["1"],
-            await cluster.GetOutputAsync("topic", "publish", "news", "a\tb\u001b", "--key", "k", "--type", "text/plain")
+            await cluster.RunOrdoAndGetOutputAsync(
+                "topic",
+                "publish",
+                "news",
+                "a\tb\u001b",
+                "--key",
+                "k",
+                "--type",
+                "text/plain"
+            )
         );
         Assert.Equal(
             ["1"],
-            await cluster.GetOutputAsync("topic", "publish", "news", "a\tb\u001b", "--key", "k", "--type", "text/plain")
+            await cluster.RunOrdoAndGetOutputAsync(
+                "topic",
+                "publish",
+                "news",
+                "a\tb\u001b",
+                "--key",
+                "k",
+                "--type",
+                "text/plain"
+            )
         );
         Assert.Equal(
             ["2", "3"],
-            (await cluster.RunWithInputAsync("two\nthree", "topic", "publish", "news")).AssertSuccess()
+            (await cluster.RunOrdoWithInputAsync("two\nthree", "topic", "publish", "news")).AssertSuccess()
         );
-        Assert.Equal(["1\ta b\\u001b", "2\ttwo", "3\tthree"], await cluster.GetOutputAsync("topic", "read", "news"));
+        Assert.Equal(
+            ["1\ta b\\u001b", "2\ttwo", "3\tthree"],
+            await cluster.RunOrdoAndGetOutputAsync("topic", "read", "news")
+        );
         Assert.Matches(
             """^{"offset":3,"time":"[^"]+","type":"","data":"three","cursor":"[0-9]+-3"}$""",
-            Assert.Single(await cluster.GetOutputAsync("topic", "read", "news", "--from", "3", "--json"))
+            Assert.Single(await cluster.RunOrdoAndGetOutputAsync("topic", "read", "news", "--from", "3", "--json"))
         );
 
-        Assert.Equal(3, (await cluster.GetOutputAsync("topic", "read", "news", "--consumer", "mailer")).Count);
-        Assert.Empty(await cluster.GetOutputAsync("topic", "read", "news", "--consumer", "mailer"));
-        Assert.Equal(["mailer goes on with 3"], await cluster.GetOutputAsync("topic", "move", "news", "mailer", "3"));
-        Assert.Equal(["3\tthree"], await cluster.GetOutputAsync("topic", "read", "news", "--consumer", "mailer"));
-        Assert.Equal(["replicas leave out 2"], await cluster.GetOutputAsync("topic", "skip", "news", "2"));
+        Assert.Equal(
+            3,
+            (await cluster.RunOrdoAndGetOutputAsync("topic", "read", "news", "--consumer", "mailer")).Count
+        );
+        Assert.Empty(await cluster.RunOrdoAndGetOutputAsync("topic", "read", "news", "--consumer", "mailer"));
+        Assert.Equal(
+            ["mailer goes on with 3"],
+            await cluster.RunOrdoAndGetOutputAsync("topic", "move", "news", "mailer", "3")
+        );
+        Assert.Equal(
+            ["3\tthree"],
+            await cluster.RunOrdoAndGetOutputAsync("topic", "read", "news", "--consumer", "mailer")
+        );
+        Assert.Equal(["replicas leave out 2"], await cluster.RunOrdoAndGetOutputAsync("topic", "skip", "news", "2"));
 
-        var output = await cluster.GetOutputAsync("topic", "set", "news", "--max-age", "7d", "--max-messages", "1");
+        var output = await cluster.RunOrdoAndGetOutputAsync(
+            "topic",
+            "set",
+            "news",
+            "--max-age",
+            "7d",
+            "--max-messages",
+            "1"
+        );
         Assert.Equal(
             ["max messages: 1", "max bytes: none", "max age: 7 days", "reader mailer: goes on with 4"],
             output.TakeLast(4)
@@ -68,9 +106,9 @@ public sealed class TopicTests
             "no longer has these messages",
             "from offset 3"
         );
-        Assert.Equal(["forgot mailer"], await cluster.GetOutputAsync("topic", "move", "news", "mailer", "0"));
-        Assert.Equal(["removed news"], await cluster.GetOutputAsync("topic", "rm", "news", "--yes"));
-        Assert.Equal(["name  first  last  bytes"], await cluster.GetOutputAsync("topic", "ls"));
+        Assert.Equal(["forgot mailer"], await cluster.RunOrdoAndGetOutputAsync("topic", "move", "news", "mailer", "0"));
+        Assert.Equal(["removed news"], await cluster.RunOrdoAndGetOutputAsync("topic", "rm", "news", "--yes"));
+        Assert.Equal(["name  first  last  bytes"], await cluster.RunOrdoAndGetOutputAsync("topic", "ls"));
     }
 
     [Fact]
@@ -83,14 +121,14 @@ public sealed class TopicTests
             await Eventually.TrueAsync("the reader waits", () =>
                 reader.ErrorLines.Any(line => line.Contains("Waiting", StringComparison.Ordinal))
             );
-            await cluster.GetOutputAsync("topic", "publish", "news", "old");
+            await cluster.RunOrdoAndGetOutputAsync("topic", "publish", "news", "old");
             await reader.WaitForOutputLineAsync(line => line.Contains("old", StringComparison.Ordinal));
             cursor = (string)JsonNode.Parse(reader.OutputLines[0])!["cursor"]!;
         }
 
-        Assert.Empty(await cluster.GetOutputAsync("topic", "read", "news", "--from", cursor));
-        await cluster.GetOutputAsync("topic", "rm", "news", "--yes");
-        (await cluster.RunWithInputAsync("new 1\nnew 2", "topic", "publish", "news")).AssertSuccess();
+        Assert.Empty(await cluster.RunOrdoAndGetOutputAsync("topic", "read", "news", "--from", cursor));
+        await cluster.RunOrdoAndGetOutputAsync("topic", "rm", "news", "--yes");
+        (await cluster.RunOrdoWithInputAsync("new 1\nnew 2", "topic", "publish", "news")).AssertSuccess();
         (await cluster.RunOrdoAsync("topic", "read", "news", "--from", cursor)).AssertSingleError(
             1,
             "recreated or restored"

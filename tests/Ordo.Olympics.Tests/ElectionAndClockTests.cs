@@ -10,7 +10,7 @@ namespace Ordo.Olympics.Tests;
 /// </summary>
 public sealed class ElectionAndClockTests
 {
-    private static readonly double MaxSpread = new RingSettings().MaxSpread;
+    private static readonly double MaxClockSpread = new ElectionAndClockSettings().MaxClockSpread;
 
     [Fact]
     public void Election_circles_the_ring_once_and_picks_the_least_loaded_server()
@@ -29,21 +29,21 @@ public sealed class ElectionAndClockTests
 
     [Fact]
     public void Faulty_clock_is_excluded_from_the_average() =>
-        Assert.Equal(1, BerkeleyClocks.ComputeAverage([0, 1, 2, 1e9], MaxSpread));
+        Assert.Equal(1, BerkeleyClocks.ComputeAverage([0, 1, 2, 1e9], MaxClockSpread));
 
     [Fact]
     public void Reading_a_clock_during_a_round_does_not_affect_the_adjustment()
     {
         var clock = new OffsetClock(new FakeTimeProvider(), offset: 70);
-        Assert.Equal(60, clock.ReportDifference(leaderOffset: 10));
-        clock.ReportDifference(leaderOffset: 0);
+        Assert.Equal(60, clock.MeasureDifferenceToLeader(leaderOffset: 10));
+        clock.MeasureDifferenceToLeader(leaderOffset: 0);
         Assert.Equal(40, clock.Adjust(average: 30, leaderOffset: 10));
     }
 
     [Fact]
     public void Servers_agree_on_the_leader_and_the_time_despite_crashes()
     {
-        foreach (var seed in TestSeed.GetSeeds(0, TestRun.ChooseRounds(defaultTier: 500, higherTiers: 2000)))
+        foreach (var seed in TestSeed.GetSeeds(0, TestRun.ChooseRoundCountByTier(defaultTier: 500, higherTiers: 2000)))
         {
             new Simulation(seed).Run();
         }
@@ -57,7 +57,7 @@ public sealed class ElectionAndClockTests
 
         private readonly ulong _seed;
         private readonly SeededRandom _random;
-        private readonly List<RegistryChange> _changes = [];
+        private readonly List<RegistryChange> _registryChanges = [];
         private readonly List<SimulatedServer> _servers = [];
         private readonly List<(string To, IReadOnlyList<ElectionCandidate> Message)> _messages = [];
         private readonly string _faultyClockAddress;
@@ -72,7 +72,10 @@ public sealed class ElectionAndClockTests
                     .Select(port => new SimulatedServer(
                         $"a:{port}",
                         _random.Next(5),
-                        new OffsetClock(new FakeTimeProvider(), _random.Next(RingSettings.MaxFrontEndOffset))
+                        new OffsetClock(
+                            new FakeTimeProvider(),
+                            _random.Next(ElectionAndClockSettings.MaxFrontEndClockOffset)
+                        )
                     ))
             );
             _faultyClockAddress = _random.NextBool(0.5) ? _servers[_random.Next(count)].Address : "";
@@ -101,10 +104,13 @@ public sealed class ElectionAndClockTests
         /// <summary>A server's second: it says that it is there, and knows then all that was before.</summary>
         private void Tick(SimulatedServer server, int second)
         {
-            Submit(server, new RegistryChange.Heartbeat(new ServerEntry(server.Address, ServerTier.FrontEnd, 1, 0)));
+            SubmitRegistryChange(
+                server,
+                new RegistryChange.Heartbeat(new ServerEntry(server.Address, ServerTier.FrontEnd, 1, 0))
+            );
             foreach (var change in server.FailureDetector.Tick(server.RegistryState))
             {
-                Submit(server, change);
+                SubmitRegistryChange(server, change);
             }
 
             if (server.RegistryState.Leader == server.Address)
@@ -112,7 +118,7 @@ public sealed class ElectionAndClockTests
                 SynchronizeClocks(server, second);
             }
 
-            if (second % 6 == 0 && Submit(server, new RegistryChange.AcquireElectionLock()) is not null)
+            if (second % 6 == 0 && SubmitRegistryChange(server, new RegistryChange.AcquireElectionLock()) is not null)
             {
                 Send(server, [new ElectionCandidate(server.Address, server.Load)]);
             }
@@ -138,8 +144,11 @@ public sealed class ElectionAndClockTests
                     continue;
                 }
 
-                Submit(server, new RegistryChange.SetLeader(leader.Id));
-                Submit(server, new RegistryChange.ReleaseElectionLock(server.RegistryState.ElectionCount));
+                SubmitRegistryChange(server, new RegistryChange.SetLeader(leader.Id));
+                SubmitRegistryChange(
+                    server,
+                    new RegistryChange.ReleaseElectionLock(server.RegistryState.ElectionCount)
+                );
             }
         }
 
@@ -169,22 +178,22 @@ public sealed class ElectionAndClockTests
             var average = BerkeleyClocks.ComputeAverage(
                 [
                     .. participants.Select(server =>
-                        server.Clock.ReportDifference(offset)
+                        server.Clock.MeasureDifferenceToLeader(offset)
                         + (server.Address == _faultyClockAddress && server != leader ? 1e6 : 0)
                     ),
                 ],
-                MaxSpread
+                MaxClockSpread
             );
             Array.ForEach(participants, server => server.Clock.Adjust(average));
         }
 
-        private string? Submit(SimulatedServer server, RegistryChange change)
+        private string? SubmitRegistryChange(SimulatedServer server, RegistryChange change)
         {
-            _changes.Add(change);
+            _registryChanges.Add(change);
             string? result = null;
-            while (server.AppliedCount < _changes.Count)
+            while (server.AppliedCount < _registryChanges.Count)
             {
-                result = server.RegistryState.Apply(_changes[server.AppliedCount++]);
+                result = server.RegistryState.Apply(_registryChanges[server.AppliedCount++]);
             }
 
             return result;
@@ -207,7 +216,9 @@ public sealed class ElectionAndClockTests
                 $"seed {_seed}: clocks differ"
             );
             Assert.True(
-                liveServers.All(server => server.Clock.Offset is >= 0 and < RingSettings.MaxFrontEndOffset),
+                liveServers.All(server =>
+                    server.Clock.Offset is >= 0 and < ElectionAndClockSettings.MaxFrontEndClockOffset
+                ),
                 $"seed {_seed}: a liar has moved the clocks"
             );
         }

@@ -15,7 +15,7 @@ public sealed class FileScoreStoreTests
     public async Task Update_is_written_to_its_file_before_it_is_acknowledged()
     {
         using var directory = new ScoreDirectory(_disk);
-        var store = Open(directory);
+        var store = OpenStore(directory);
         await store.WriteAsync(CreateGoldMedal("Gaul"));
 
         Assert.Equal(["Gaul_medal.json"], _disk.ListFiles().Where(name => name != StorageLock.FileName));
@@ -30,7 +30,7 @@ public sealed class FileScoreStoreTests
     {
         using (var directory = new ScoreDirectory(_disk))
         {
-            var store = Open(directory);
+            var store = OpenStore(directory);
             await Task.WhenAll(
                 Enumerable.Range(0, 1000).Select(_ => Task.Run(() => store.WriteAsync(CreateGoldMedal("Gaul"))))
             );
@@ -38,9 +38,9 @@ public sealed class FileScoreStoreTests
         }
 
         using var reopened = new ScoreDirectory(_disk);
-        var restarted = Open(reopened);
+        var restarted = OpenStore(reopened);
         Assert.Equal(1000, await GetGoldCountAsync(restarted, "Gaul"));
-        Assert.Equal(1000, (await restarted.ReadBoardAsync()).Rows["Gaul"]["Gold"].Value);
+        Assert.Equal(1000, (await restarted.ReadScoreboardAsync()).Rows["Gaul"]["Gold"].Value);
     }
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class FileScoreStoreTests
             var acknowledged = 0;
             using (var directory = new ScoreDirectory(disk))
             {
-                var store = Open(directory);
+                var store = OpenStore(directory);
                 disk.InjectPermanentFailure(random.Next(20));
                 await Assert.ThrowsAsync<RequestFailedException>(async () =>
                 {
@@ -66,7 +66,7 @@ public sealed class FileScoreStoreTests
             }
 
             using var reopened = new ScoreDirectory(disk);
-            var restarted = Open(reopened);
+            var restarted = OpenStore(reopened);
             var recovered = await GetGoldCountAsync(restarted, "Gaul");
             Assert.True(recovered - acknowledged is 0 or 1, $"Seed {seed}: found {recovered} of {acknowledged}.");
             await restarted.WriteAsync(CreateGoldMedal("Gaul"));
@@ -78,15 +78,15 @@ public sealed class FileScoreStoreTests
     {
         var disk = new PausingDisk(_disk, "Gaul_medal.json");
         using var directory = new ScoreDirectory(disk);
-        var store = Open(directory);
+        var store = OpenStore(directory);
         var slowWrite = store.WriteAsync(CreateGoldMedal("Gaul"));
-        await disk.Paused.Task;
+        await disk.PausedSignal.Task;
 
         await store.WriteAsync(CreateGoldMedal("Rome"));
         Assert.Equal((0, 1), (await GetGoldCountAsync(store, "Gaul"), await GetGoldCountAsync(store, "Rome")));
         Assert.False(slowWrite.IsCompleted);
 
-        disk.Resume.SetResult();
+        disk.ResumeSignal.SetResult();
         await slowWrite;
         Assert.Equal(1, await GetGoldCountAsync(store, "Gaul"));
     }
@@ -104,7 +104,7 @@ public sealed class FileScoreStoreTests
     {
         _disk.SetFileContent("Luge_score.json", Encoding.UTF8.GetBytes(content));
         using var directory = new ScoreDirectory(_disk);
-        var error = Assert.Throws<CommandException>(() => Open(directory));
+        var error = Assert.Throws<CommandException>(() => OpenStore(directory));
         Assert.Contains("Luge_score.json", error.Message, StringComparison.Ordinal);
     }
 
@@ -117,46 +117,46 @@ public sealed class FileScoreStoreTests
         Assert.Contains("in use by another database", error.Message, StringComparison.Ordinal);
     }
 
-    private static FileScoreStore Open(ScoreDirectory directory) => new(directory, TimeProvider.System);
+    private static FileScoreStore OpenStore(ScoreDirectory directory) => new(directory, TimeProvider.System);
 
     private static ScoreChange CreateGoldMedal(string team) =>
         new(team, new Dictionary<string, ScoreCell> { ["Gold"] = new(1, "5.000000") }, ScoreChangeKind.Add);
 
     private static async Task<long> GetGoldCountAsync(FileScoreStore store, string team) =>
-        (await store.ReadAsync(team))?["Gold"].Value ?? 0;
+        (await store.ReadRowAsync(team))?["Gold"].Value ?? 0;
 
     /// <summary>Blocks the rename that replaces one file, until the test resumes it.</summary>
     private sealed class PausingDisk(IDisk disk, string pausedFile) : IDisk
     {
-        public TaskCompletionSource Paused { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource PausedSignal { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public TaskCompletionSource Resume { get; } = new();
+        public TaskCompletionSource ResumeSignal { get; } = new();
 
         public long FreeBytes => disk.FreeBytes;
 
-        public void Rename(string from, string to)
+        public void RenameFile(string from, string to)
         {
             if (to == pausedFile)
             {
-                Paused.SetResult();
-                Resume.Task.Wait(Eventually.DefaultTimeout);
+                PausedSignal.SetResult();
+                ResumeSignal.Task.Wait(Eventually.DefaultTimeout);
             }
 
-            disk.Rename(from, to);
+            disk.RenameFile(from, to);
         }
 
         public IReadOnlyList<string> ListFiles() => disk.ListFiles();
 
-        public IDiskFile Create(string name) => disk.Create(name);
+        public IDiskFile CreateFile(string name) => disk.CreateFile(name);
 
-        public IDiskFile Open(string name, FileAccess access = FileAccess.ReadWrite) => disk.Open(name, access);
+        public IDiskFile OpenFile(string name, FileAccess access = FileAccess.ReadWrite) => disk.OpenFile(name, access);
 
-        public void Delete(string name) => disk.Delete(name);
+        public void DeleteFile(string name) => disk.DeleteFile(name);
 
-        public void Quarantine(string name, string folder) => disk.Quarantine(name, folder);
+        public void QuarantineFile(string name, string folder) => disk.QuarantineFile(name, folder);
 
         public void FlushDirectory() => disk.FlushDirectory();
 
-        public IDisposable? TryLock(string name) => disk.TryLock(name);
+        public IDisposable? TryLockFile(string name) => disk.TryLockFile(name);
     }
 }

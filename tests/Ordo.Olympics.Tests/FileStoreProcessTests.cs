@@ -11,7 +11,7 @@ public sealed class FileStoreProcessTests(FileStoreProcessTests.FileStoreFixture
     [InlineData("database")]
     [InlineData("frontend 0")]
     public Task No_acknowledged_medal_is_lost_when_a_server_is_killed_under_load(string server) =>
-        olympics.AssertNoMedalLostDuringAsync(() => olympics.KillAndRestartAsync(server));
+        olympics.AssertNoMedalLostDuringAsync(() => olympics.KillAndRestartServerAsync(server));
 
     [Fact]
     public async Task Front_ends_read_from_the_database_which_loads_files_at_startup()
@@ -25,7 +25,7 @@ public sealed class FileStoreProcessTests(FileStoreProcessTests.FileStoreFixture
         var content = await File.ReadAllTextAsync(file, TestContext.Current.CancellationToken);
         Assert.StartsWith("""[{"Gaul":7,"Rome":3},{"Gaul":"1""", content, StringComparison.Ordinal);
 
-        await olympics.KillAsync("database");
+        await olympics.KillServerAsync("database");
         var failure = await olympics.CallAsync(olympics.FrontEndAddresses[0], "getScore/Stone%20Curling");
         Assert.Equal(
             $"The database at {olympics.DatabaseAddress} did not respond. Try again later.",
@@ -35,7 +35,7 @@ public sealed class FileStoreProcessTests(FileStoreProcessTests.FileStoreFixture
 
         var edited = content.Replace("\"Gaul\":7", "\"Gaul\":4711", StringComparison.Ordinal);
         await File.WriteAllTextAsync(file, edited, TestContext.Current.CancellationToken);
-        await olympics.RestartAsync("database");
+        await olympics.RestartServerAsync("database");
         await olympics.WaitUntilAllRegisteredAsync();
         var response = await olympics.CallAsync(olympics.FrontEndAddresses[1], "getScore/Stone%20Curling");
         Assert.Equal("""{"Gaul":4711,"Rome":3}""", response?["scores"]?.ToJsonString());
@@ -52,10 +52,10 @@ public sealed class FileStoreProcessTests(FileStoreProcessTests.FileStoreFixture
             $"incrementMedalTally/Gaul/Gold/{OlympicsClusterFixture.Secret}"
         );
         Assert.True(PeerClient.IsSuccess(update), $"{update}");
-        await system.KillAsync("database");
+        await system.KillServerAsync("database");
 
-        AssertRejected(await system.RunToExitAsync("database"), "add --files");
-        AssertRejected(await system.RunToExitAsync("database", "--files", "scores"), "is still running");
+        AssertRejected(await system.RunServerToExitAsync("database"), "add --files");
+        AssertRejected(await system.RunServerToExitAsync("database", "--files", "scores"), "is still running");
 
         system.Store = "replicated";
         await system.RestartAllAsync();
@@ -76,13 +76,13 @@ public sealed class FileStoreProcessTests(FileStoreProcessTests.FileStoreFixture
 
     public sealed class FileStoreFixture : OlympicsClusterFixture
     {
-        protected override IReadOnlyList<string> Options => ["--store", "files"];
+        protected override IReadOnlyList<string> ServerArguments => ["--store", "files"];
     }
 
     private sealed class SwitchableStoreFixture : OlympicsClusterFixture
     {
         public string Store { get; set; } = "files";
 
-        protected override IReadOnlyList<string> Options => ["--store", Store, "--files", "scores"];
+        protected override IReadOnlyList<string> ServerArguments => ["--store", Store, "--files", "scores"];
     }
 }

@@ -39,6 +39,6 @@ public sealed class ForeignClientTests
     {
         protected override int FrontEndCount => frontEnds;
 
-        protected override IReadOnlyList<string> Options => ["--is_raffle", "False", .. options];
+        protected override IReadOnlyList<string> ServerArguments => ["--is_raffle", "False", .. options];
     }
 }

@@ -12,7 +12,7 @@ public sealed class GroupMulticastTests
     [Fact]
     public void Front_ends_agree_on_the_order_despite_joins_and_crashes()
     {
-        foreach (var seed in TestSeed.GetSeeds(0, TestRun.ChooseRounds(defaultTier: 500, higherTiers: 2000)))
+        foreach (var seed in TestSeed.GetSeeds(0, TestRun.ChooseRoundCountByTier(defaultTier: 500, higherTiers: 2000)))
         {
             new Simulation(seed).Run();
         }
@@ -35,13 +35,13 @@ public sealed class GroupMulticastTests
         public Dictionary<long, LamportTimestamp> DeliveryLog { get; } = [];
 
         /// <summary>What it took once it was in the group.</summary>
-        public List<LamportTimestamp> Submitted { get; } = [];
+        public List<LamportTimestamp> SubmittedRequests { get; } = [];
     }
 
     private sealed class Simulation(ulong seed)
     {
         private readonly SeededRandom _random = new(seed);
-        private readonly List<GroupChange> _changes = [];
+        private readonly List<GroupChange> _groupChanges = [];
         private readonly List<SimulatedFrontEnd> _liveFrontEnds = [];
         private readonly List<SimulatedFrontEnd> _allFrontEnds = [];
         private readonly Dictionary<(long From, long To), Queue<(long View, GroupMessage Message)>> _channels = [];
@@ -50,8 +50,8 @@ public sealed class GroupMulticastTests
 
         public void Run()
         {
-            Start(0);
-            Start(1);
+            StartFrontEnd(0);
+            StartFrontEnd(1);
             for (var step = 0; step < 1500; step++)
             {
                 Step(_random.Next(1000));
@@ -60,7 +60,7 @@ public sealed class GroupMulticastTests
             for (var round = 0; round < 200; round++)
             {
                 _unreportedCrashes.ToList().ForEach(ReportCrash);
-                _liveFrontEnds.ToList().ForEach(frontEnd => ApplyGroupChanges(frontEnd, _changes.Count));
+                _liveFrontEnds.ToList().ForEach(frontEnd => ApplyGroupChanges(frontEnd, _groupChanges.Count));
                 foreach (var (from, to) in _channels.Keys.ToList())
                 {
                     while (TryTransmit(from, to)) { }
@@ -74,7 +74,7 @@ public sealed class GroupMulticastTests
         {
             if (_liveFrontEnds.Count == 0 || roll < 4)
             {
-                Start(_random.Next(4));
+                StartFrontEnd(_random.Next(4));
                 return;
             }
 
@@ -82,10 +82,10 @@ public sealed class GroupMulticastTests
             switch (roll)
             {
                 case < 8:
-                    Kill(target);
+                    KillFrontEnd(target);
                     break;
                 case < 10: // Somebody takes a living one for dead.
-                    _changes.Add(new GroupChange.Leave(target.Incarnation));
+                    _groupChanges.Add(new GroupChange.Leave(target.Incarnation));
                     break;
                 case < 60 when _unreportedCrashes.Count > 0:
                     ReportCrash(_unreportedCrashes[_random.Next(_unreportedCrashes.Count)]);
@@ -93,14 +93,14 @@ public sealed class GroupMulticastTests
                 case < 200:
                     ApplyGroupChanges(
                         target,
-                        target.AppliedCount + _random.Next(_changes.Count - target.AppliedCount + 1)
+                        target.AppliedCount + _random.Next(_groupChanges.Count - target.AppliedCount + 1)
                     );
                     break;
                 case < 400:
                     var count = 1 + _random.Next(3);
-                    if (target.Multicast.Submit(count) is { } timestamp)
+                    if (target.Multicast.MulticastRequests(count) is { } timestamp)
                     {
-                        target.Submitted.AddRange(
+                        target.SubmittedRequests.AddRange(
                             Enumerable.Range(0, count).Select(index => timestamp with { Time = timestamp.Time + index })
                         );
                     }
@@ -120,20 +120,20 @@ public sealed class GroupMulticastTests
         }
 
         /// <summary>A front-end starts; if one with its number lives, it ends as its process does.</summary>
-        private void Start(int pid)
+        private void StartFrontEnd(int pid)
         {
             if (_liveFrontEnds.Find(frontEnd => frontEnd.Pid == pid) is { } earlier)
             {
-                Kill(earlier);
+                KillFrontEnd(earlier);
             }
 
             _liveFrontEnds.Add(new SimulatedFrontEnd(pid, ++_lastIncarnation));
             _allFrontEnds.Add(_liveFrontEnds[^1]);
-            _changes.Add(new GroupChange.Join(pid, _lastIncarnation, ""));
+            _groupChanges.Add(new GroupChange.Join(pid, _lastIncarnation, ""));
         }
 
         /// <summary>Of what it has sent each other one gets some beginning.</summary>
-        private void Kill(SimulatedFrontEnd frontEnd)
+        private void KillFrontEnd(SimulatedFrontEnd frontEnd)
         {
             _liveFrontEnds.Remove(frontEnd);
             _unreportedCrashes.Add(frontEnd.Incarnation);
@@ -153,7 +153,7 @@ public sealed class GroupMulticastTests
         private void ReportCrash(long incarnation)
         {
             _unreportedCrashes.Remove(incarnation);
-            _changes.Add(new GroupChange.Leave(incarnation));
+            _groupChanges.Add(new GroupChange.Leave(incarnation));
         }
 
         private void ApplyGroupChanges(SimulatedFrontEnd frontEnd, int targetCount)
@@ -161,7 +161,7 @@ public sealed class GroupMulticastTests
             var joined = false;
             while (frontEnd.AppliedCount < targetCount)
             {
-                frontEnd.Group.Apply(_changes[frontEnd.AppliedCount++]);
+                frontEnd.Group.Apply(_groupChanges[frontEnd.AppliedCount++]);
                 joined |= frontEnd.Group.LiveMembers.ContainsValue(frontEnd.Incarnation);
             }
 
@@ -170,13 +170,13 @@ public sealed class GroupMulticastTests
                 !isMember
                 && (
                     joined
-                    || _changes
+                    || _groupChanges
                         .Take(frontEnd.AppliedCount)
                         .Any(change => change is GroupChange.Join join && join.Incarnation == frontEnd.Incarnation)
                 )
             )
             {
-                Kill(frontEnd); // It is out, and comes again as another run.
+                KillFrontEnd(frontEnd); // It is out, and comes again as another run.
                 return;
             }
 
@@ -217,9 +217,9 @@ public sealed class GroupMulticastTests
             }
 
             multicast.Outbox.Clear();
-            if (multicast.PendingChange is { } change && !_changes.Contains(change))
+            if (multicast.PendingChange is { } change && !_groupChanges.Contains(change))
             {
-                _changes.Add(change);
+                _groupChanges.Add(change);
             }
         }
 
@@ -255,7 +255,7 @@ public sealed class GroupMulticastTests
                     $"seed {seed}: not in the order of the stamps"
                 );
                 Assert.True(
-                    frontEnd.Submitted.All(delivered.Contains),
+                    frontEnd.SubmittedRequests.All(delivered.Contains),
                     $"seed {seed}: a request of run {frontEnd.Incarnation} is lost"
                 );
             }

@@ -34,11 +34,11 @@ public class OlympicsClusterFixture : IAsyncLifetime
 
     protected virtual int FrontEndCount => 2;
 
-    protected virtual IReadOnlyList<string> Options => [];
+    protected virtual IReadOnlyList<string> ServerArguments => [];
 
     public async ValueTask InitializeAsync()
     {
-        ServerNames.ToList().ForEach(Start);
+        ServerNames.ToList().ForEach(StartServer);
         await Task.WhenAll(_servers.Values.Select(WaitUntilStartedAsync));
         await WaitUntilAllRegisteredAsync();
     }
@@ -51,16 +51,16 @@ public class OlympicsClusterFixture : IAsyncLifetime
         GC.SuppressFinalize(this);
     }
 
-    public Task KillAsync(string name) => _servers[name].KillAsync();
+    public Task KillServerAsync(string name) => _servers[name].KillAsync();
 
     public int GetProcessId(string name) => _servers[name].Id;
 
     public IReadOnlyList<string> GetOutputLines(string name) => _servers[name].OutputLines;
 
-    public async Task KillAndRestartAsync(string name)
+    public async Task KillAndRestartServerAsync(string name)
     {
-        await KillAsync(name);
-        await RestartAsync(name);
+        await KillServerAsync(name);
+        await RestartServerAsync(name);
         await WaitUntilAllRegisteredAsync();
     }
 
@@ -110,15 +110,15 @@ public class OlympicsClusterFixture : IAsyncLifetime
         }
     }
 
-    public async Task RestartAsync(string name)
+    public async Task RestartServerAsync(string name)
     {
         await _servers[name].DisposeAsync();
-        Start(name);
+        StartServer(name);
         await WaitUntilStartedAsync(_servers[name]);
     }
 
     /// <summary>Runs a server with other options than the rest, and waits until it exits.</summary>
-    public async Task<ProcessResult> RunToExitAsync(string name, params IReadOnlyList<string> options)
+    public async Task<ProcessResult> RunServerToExitAsync(string name, params IReadOnlyList<string> options)
     {
         await using var server = StartProcess(name, options);
         return await server.WaitForResultAsync();
@@ -158,7 +158,7 @@ public class OlympicsClusterFixture : IAsyncLifetime
         string.Join(
             '\n',
             _servers.Select(server =>
-                $"{server.Key} {(server.Value.Exited.IsCompleted ? "has exited" : "is running")}: "
+                $"{server.Key} {(server.Value.ExitCodeTask.IsCompleted ? "has exited" : "is running")}: "
                 + string.Join(" | ", server.Value.ErrorLines.TakeLast(10))
             )
         );
@@ -166,7 +166,7 @@ public class OlympicsClusterFixture : IAsyncLifetime
     private static Task WaitUntilStartedAsync(TestProcess server) =>
         server.WaitForOutputLineAsync(line => line.StartsWith("Starting", StringComparison.Ordinal));
 
-    private void Start(string name) => _servers[name] = StartProcess(name, Options);
+    private void StartServer(string name) => _servers[name] = StartProcess(name, ServerArguments);
 
     private TestProcess StartProcess(string name, IReadOnlyList<string> options) =>
         TestProcess.StartOrdo(

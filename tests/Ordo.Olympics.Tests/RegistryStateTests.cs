@@ -5,7 +5,7 @@ namespace Ordo.Olympics.Tests;
 /// <summary>The list of all servers: who gets a client, who may begin an election, and who is silent.</summary>
 public sealed class RegistryStateTests
 {
-    private readonly RegistryState _servers = new();
+    private readonly RegistryState _registry = new();
 
     [Fact]
     public void Client_counts_of_front_ends_differ_by_at_most_one()
@@ -31,28 +31,28 @@ public sealed class RegistryStateTests
     [Fact]
     public void Ring_lists_front_ends_by_port_and_then_the_database()
     {
-        _servers.Apply(new RegistryChange.Heartbeat(new ServerEntry("a:8000", ServerTier.Database, 1, 0)));
-        _servers.Apply(new RegistryChange.Heartbeat(new ServerEntry("a:7000", ServerTier.Dispatcher, 1, 0)));
-        SendHeartbeat(_servers, 11);
-        SendHeartbeat(_servers, 9);
-        Assert.Equal(["a:9", "a:11", "a:8000"], _servers.Ring.Select(server => server.Address));
+        _registry.Apply(new RegistryChange.Heartbeat(new ServerEntry("a:8000", ServerTier.Database, 1, 0)));
+        _registry.Apply(new RegistryChange.Heartbeat(new ServerEntry("a:7000", ServerTier.Dispatcher, 1, 0)));
+        SendHeartbeat(_registry, 11);
+        SendHeartbeat(_registry, 9);
+        Assert.Equal(["a:9", "a:11", "a:8000"], _registry.Ring.Select(server => server.Address));
     }
 
     [Fact]
     public void Restarted_server_has_no_clients_and_is_assigned_the_next_ones()
     {
-        SendHeartbeat(_servers, 1);
-        SendHeartbeat(_servers, 2);
+        SendHeartbeat(_registry, 1);
+        SendHeartbeat(_registry, 2);
         Assert.Equal(
             ["a:1", "a:2", "a:1"],
-            Enumerable.Range(0, 3).Select(_ => _servers.Apply(new RegistryChange.AssignClient()))
+            Enumerable.Range(0, 3).Select(_ => _registry.Apply(new RegistryChange.AssignClient()))
         );
-        SendHeartbeat(_servers, 1);
-        Assert.Equal("a:2", _servers.Apply(new RegistryChange.AssignClient()));
-        SendHeartbeat(_servers, 2, incarnation: 2);
+        SendHeartbeat(_registry, 1);
+        Assert.Equal("a:2", _registry.Apply(new RegistryChange.AssignClient()));
+        SendHeartbeat(_registry, 2, incarnation: 2);
         Assert.Equal(
             ["a:2", "a:2", "a:1"],
-            Enumerable.Range(0, 3).Select(_ => _servers.Apply(new RegistryChange.AssignClient()))
+            Enumerable.Range(0, 3).Select(_ => _registry.Apply(new RegistryChange.AssignClient()))
         );
     }
 
@@ -62,61 +62,61 @@ public sealed class RegistryStateTests
         var detector = new FailureDetector();
         for (var second = 0; second < 4; second++)
         {
-            SendHeartbeat(_servers, 2);
-            _ = second == 0 ? SendHeartbeat(_servers, 1) : null;
+            SendHeartbeat(_registry, 2);
+            _ = second == 0 ? SendHeartbeat(_registry, 1) : null;
             Assert.Equal(second == 3 ? 1 : 0, TickDetector(detector));
         }
 
-        Assert.Equal(["a:2"], _servers.Ring.Select(server => server.Address));
-        SendHeartbeat(_servers, 1);
-        Assert.Equal("a:1", _servers.Apply(new RegistryChange.AssignClient()));
+        Assert.Equal(["a:2"], _registry.Ring.Select(server => server.Address));
+        SendHeartbeat(_registry, 1);
+        Assert.Equal("a:1", _registry.Apply(new RegistryChange.AssignClient()));
     }
 
     [Fact]
     public void Stale_failure_report_is_ignored()
     {
-        SendHeartbeat(_servers, 1);
-        SendHeartbeat(_servers, 1);
-        Assert.Null(_servers.Apply(new RegistryChange.MarkUnresponsive("a:1", HeartbeatCount: 1)));
-        Assert.Single(_servers.Ring);
+        SendHeartbeat(_registry, 1);
+        SendHeartbeat(_registry, 1);
+        Assert.Null(_registry.Apply(new RegistryChange.MarkUnresponsive("a:1", HeartbeatCount: 1)));
+        Assert.Single(_registry.Ring);
     }
 
     [Fact]
     public void Releasing_a_client_fails_unless_one_is_assigned()
     {
-        Assert.Null(_servers.Apply(new RegistryChange.AdjustClientCount("a:1", -1)));
-        SendHeartbeat(_servers, 1);
-        Assert.Null(_servers.Apply(new RegistryChange.AdjustClientCount("a:1", -1)));
-        _servers.Apply(new RegistryChange.AssignClient());
-        Assert.Equal("a:1", _servers.Apply(new RegistryChange.AdjustClientCount("a:1", -1)));
+        Assert.Null(_registry.Apply(new RegistryChange.AdjustClientCount("a:1", -1)));
+        SendHeartbeat(_registry, 1);
+        Assert.Null(_registry.Apply(new RegistryChange.AdjustClientCount("a:1", -1)));
+        _registry.Apply(new RegistryChange.AssignClient());
+        Assert.Equal("a:1", _registry.Apply(new RegistryChange.AdjustClientCount("a:1", -1)));
     }
 
     [Fact]
     public void Election_lock_is_exclusive_and_expires_after_10_seconds()
     {
         var detector = new FailureDetector();
-        Assert.NotNull(_servers.Apply(new RegistryChange.AcquireElectionLock()));
+        Assert.NotNull(_registry.Apply(new RegistryChange.AcquireElectionLock()));
         for (var second = 0; second < 10; second++)
         {
             Assert.Equal(0, TickDetector(detector));
-            Assert.Null(_servers.Apply(new RegistryChange.AcquireElectionLock()));
+            Assert.Null(_registry.Apply(new RegistryChange.AcquireElectionLock()));
         }
 
         Assert.Equal(1, TickDetector(detector));
-        Assert.NotNull(_servers.Apply(new RegistryChange.AcquireElectionLock()));
-        _servers.Apply(new RegistryChange.ReleaseElectionLock(Election: 1)); // The late word of the first one.
-        Assert.Null(_servers.Apply(new RegistryChange.AcquireElectionLock()));
+        Assert.NotNull(_registry.Apply(new RegistryChange.AcquireElectionLock()));
+        _registry.Apply(new RegistryChange.ReleaseElectionLock(Election: 1)); // The late word of the first one.
+        Assert.Null(_registry.Apply(new RegistryChange.AcquireElectionLock()));
     }
 
     [Fact]
     public void A_leader_that_restarts_is_no_longer_the_leader()
     {
-        SendHeartbeat(_servers, 1);
-        _servers.Apply(new RegistryChange.SetLeader("a:1"));
-        SendHeartbeat(_servers, 1);
-        Assert.Equal("a:1", _servers.Leader);
-        SendHeartbeat(_servers, 1, incarnation: 2);
-        Assert.Null(_servers.Leader);
+        SendHeartbeat(_registry, 1);
+        _registry.Apply(new RegistryChange.SetLeader("a:1"));
+        SendHeartbeat(_registry, 1);
+        Assert.Equal("a:1", _registry.Leader);
+        SendHeartbeat(_registry, 1, incarnation: 2);
+        Assert.Null(_registry.Leader);
     }
 
     private static string? SendHeartbeat(RegistryState servers, int port, long incarnation = 1) =>
@@ -124,8 +124,8 @@ public sealed class RegistryStateTests
 
     private int TickDetector(FailureDetector detector)
     {
-        var changes = detector.Tick(_servers);
-        changes.ToList().ForEach(change => _servers.Apply(change));
+        var changes = detector.Tick(_registry);
+        changes.ToList().ForEach(change => _registry.Apply(change));
         return changes.Count;
     }
 }

@@ -10,19 +10,19 @@ namespace Ordo.Olympics.Tests;
 public sealed class ReplicatedScoresTests : IAsyncLifetime
 {
     private OrdoTestMember _member = null!;
-    private IReplica<Scoreboard> _board = null!;
+    private IReplica<Scoreboard> _scoreboard = null!;
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public async ValueTask InitializeAsync()
     {
         _member = await OrdoTestMember.StartAsync();
-        _board = await _member.Client.GetTopic("olympics").JoinAsync<Scoreboard>();
+        _scoreboard = await _member.Client.GetTopic("olympics").JoinAsync<Scoreboard>();
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _board.DisposeAsync();
+        await _scoreboard.DisposeAsync();
         await _member.DisposeAsync();
     }
 
@@ -30,13 +30,13 @@ public sealed class ReplicatedScoresTests : IAsyncLifetime
     public async Task Pull_mode_serves_the_cached_score_until_the_interval_elapses()
     {
         var time = new FakeTimeProvider();
-        var store = new ReplicatedScoreStore(_board, TimeSpan.FromSeconds(2), time);
+        var store = new ReplicatedScoreStore(_scoreboard, TimeSpan.FromSeconds(2), time);
         await SetScoreAsync("Luge", 1);
-        Assert.Equal(1, (await store.ReadAsync("Luge"))!["Gaul"].Value);
+        Assert.Equal(1, (await store.ReadRowAsync("Luge"))!["Gaul"].Value);
         await SetScoreAsync("Luge", 2);
-        Assert.Equal(1, (await store.ReadAsync("Luge"))!["Gaul"].Value);
+        Assert.Equal(1, (await store.ReadRowAsync("Luge"))!["Gaul"].Value);
         time.Advance(TimeSpan.FromSeconds(2));
-        Assert.Equal(2, (await store.ReadAsync("Luge"))!["Gaul"].Value);
+        Assert.Equal(2, (await store.ReadRowAsync("Luge"))!["Gaul"].Value);
     }
 
     [Fact]
@@ -44,21 +44,21 @@ public sealed class ReplicatedScoresTests : IAsyncLifetime
     {
         await using var group = await _member
             .Client.GetTopic("olympics-requests")
-            .JoinAsync<ReplicatedGroup>(cancellationToken: Cancellation);
+            .JoinAsync<ReplicatedMulticastGroup>(cancellationToken: Cancellation);
         var multicast = new MulticastLoop(3, "", group, usesClusterLog: true);
         using var stop = new CancellationTokenSource();
-        var reportLoop = multicast.ReportRequestsAsync(stop.Token);
+        var reportLoop = multicast.LogRequestCountsAsync(stop.Token);
         Enumerable.Range(0, 250).ToList().ForEach(_ => multicast.AddRequest());
         await Eventually.TrueAsync("two requests may win", () => multicast.ClusterLogRaffle.Raffle.Entries.Count == 2);
-        Assert.Equal(("(100, 3)", "(200, 3)"), (multicast.ChooseWinner(0), multicast.ChooseWinner(0.5)));
-        await multicast.CommitDrawAsync();
-        Assert.Null(multicast.ChooseWinner(0));
+        Assert.Equal(("(100, 3)", "(200, 3)"), (multicast.ChooseRaffleWinner(0), multicast.ChooseRaffleWinner(0.5)));
+        await multicast.CommitRaffleDrawAsync();
+        Assert.Null(multicast.ChooseRaffleWinner(0));
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reportLoop);
     }
 
     private Task<bool> SetScoreAsync(string eventName, long score) =>
-        _board.SubmitAsync(
+        _scoreboard.SubmitAsync(
             new ScoreChange(
                 eventName,
                 new Dictionary<string, ScoreCell> { ["Gaul"] = new(score, "5.0"), ["Rome"] = new(score, "5.0") }

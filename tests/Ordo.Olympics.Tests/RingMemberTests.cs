@@ -12,29 +12,34 @@ namespace Ordo.Olympics.Tests;
 /// <summary>Three servers elect a leader and synchronize their clocks over HTTP, in one process.</summary>
 public sealed class RingMemberTests : IAsyncLifetime
 {
-    private static readonly RingSettings Settings = new() { Rho = 100, ElectionPeriod = TimeSpan.FromMilliseconds(50) };
+    private static readonly ElectionAndClockSettings Settings = new()
+    {
+        MaxDriftRate = 100,
+        ElectionPeriod = TimeSpan.FromMilliseconds(50),
+    };
 
     private readonly PeerClient _peerClient = new(timeoutSeconds: Eventually.DefaultTimeout.TotalSeconds);
     private readonly CancellationTokenSource _stop = new();
     private readonly Stack<IAsyncDisposable> _disposables = [];
     private readonly ConcurrentQueue<string> _requests = [];
-    private readonly ConcurrentQueue<string> _lines = [];
+    private readonly ConcurrentQueue<string> _outputLines = [];
     private readonly List<RingServer> _servers = [];
 
     /// <summary>The server with the lowest load.</summary>
     private RingServer Leader => _servers[1];
 
-    private string RequestLine => $"Election requested at {_servers[0].Address}";
+    private string ElectionRequestedLine => $"Election requested at {_servers[0].Address}";
 
-    private string LeaderLine => $"I am the leader {Leader.Address}";
+    private string LeaderAnnouncementLine => $"I am the leader {Leader.Address}";
 
-    private string ResultLine => $"Election started by {_servers[0].Address} chose {Leader.Address} with load 1";
+    private string ElectionResultLine =>
+        $"Election started by {_servers[0].Address} chose {Leader.Address} with load 1";
 
     public async ValueTask InitializeAsync()
     {
         var member = await OrdoTestMember.StartAsync();
         _disposables.Push(member);
-        var replica = await member.Client.GetTopic("olympics-servers").JoinAsync<ReplicatedRegistry>();
+        var replica = await member.Client.GetTopic("olympics-servers").JoinAsync<ReplicatedServerRegistry>();
         _disposables.Push(replica);
         await StartServerAsync(replica, load: 3, offset: 100);
         await StartServerAsync(replica, load: 1, offset: 1);
@@ -66,17 +71,26 @@ public sealed class RingMemberTests : IAsyncLifetime
         Assert.All(_servers, server =>
             Assert.Contains($"{server.Address}/coordinatorMessage/{Leader.Address}", _requests)
         );
-        Assert.Equal([RequestLine, LeaderLine, ResultLine], _lines);
+        Assert.Equal([ElectionRequestedLine, LeaderAnnouncementLine, ElectionResultLine], _outputLines);
     }
 
     [Fact]
-    public async Task The_lock_is_released_when_the_same_leader_is_elected_again()
+    public async Task Election_lock_is_released_when_the_same_leader_is_reelected()
     {
         await ElectAsync();
         await ElectAsync();
 
         Assert.Equal(2, Leader.Registry.Read(state => state.ElectionCount));
-        Assert.Equal([RequestLine, LeaderLine, ResultLine, RequestLine, ResultLine], _lines);
+        Assert.Equal(
+            [
+                ElectionRequestedLine,
+                LeaderAnnouncementLine,
+                ElectionResultLine,
+                ElectionRequestedLine,
+                ElectionResultLine,
+            ],
+            _outputLines
+        );
     }
 
     [Fact]
@@ -84,12 +98,12 @@ public sealed class RingMemberTests : IAsyncLifetime
     {
         await ElectAsync();
 
-        _ = _servers[0].Ring.StartElectionsAsync(_stop.Token);
+        _ = _servers[0].RingMember.RunPeriodicElectionsAsync(_stop.Token);
         await Eventually.TrueAsync("a periodic election has ended", () =>
             Leader.Registry.Read(state => state.ElectionCount) > 2
         );
 
-        Assert.Equal([RequestLine, LeaderLine, ResultLine], _lines);
+        Assert.Equal([ElectionRequestedLine, LeaderAnnouncementLine, ElectionResultLine], _outputLines);
     }
 
     [Fact]
@@ -99,7 +113,7 @@ public sealed class RingMemberTests : IAsyncLifetime
         foreach (var server in _servers)
         {
             _ = server.Registry.RunHeartbeatsAsync(() => server.Clock.Offset, _stop.Token);
-            _ = server.Ring.SynchronizeClocksAsync(_stop.Token);
+            _ = server.RingMember.SynchronizeClocksAsync(_stop.Token);
         }
 
         await Eventually.TrueAsync("all offsets are (100 + 1 + 22) / 3", () =>
@@ -129,13 +143,13 @@ public sealed class RingMemberTests : IAsyncLifetime
         );
     }
 
-    private async Task StartServerAsync(IReplica<ReplicatedRegistry> replica, int load, double offset)
+    private async Task StartServerAsync(IReplica<ReplicatedServerRegistry> replica, int load, double offset)
     {
         var self = new ServerEntry($"127.0.0.1:{FreePorts.AllocateTcp()}", ServerTier.FrontEnd, Incarnation: 1, offset);
         await replica.SubmitAsync(new RegistryChange.Heartbeat(self));
         var registry = new ServerRegistry(replica, self);
         var clock = new OffsetClock(TimeProvider.System, offset);
-        var ring = new RingMember(registry, Settings, () => load, clock, _peerClient, _lines.Enqueue);
+        var ring = new RingMember(registry, Settings, () => load, clock, _peerClient, _outputLines.Enqueue);
         var methods = new Dictionary<(string, int), RpcHandler>();
         ring.MapEndpoints(methods);
 
@@ -151,9 +165,9 @@ public sealed class RingMemberTests : IAsyncLifetime
             })
         );
         await host.StartAsync(_stop.Token);
-        _ = ring.PassElectionsAsync(_stop.Token);
+        _ = ring.ForwardElectionMessagesAsync(_stop.Token);
         _servers.Add(new RingServer(self.Address, registry, clock, ring));
     }
 
-    private sealed record RingServer(string Address, ServerRegistry Registry, OffsetClock Clock, RingMember Ring);
+    private sealed record RingServer(string Address, ServerRegistry Registry, OffsetClock Clock, RingMember RingMember);
 }

@@ -11,7 +11,7 @@ public sealed class RingProcessTests
     {
         await using var olympics = new FrequentElectionsFixture(store);
         await olympics.InitializeAsync();
-        await olympics.KillAsync("dispatcher");
+        await olympics.KillServerAsync("dispatcher");
 
         // No server has clients, so the lowest address wins.
         var servers = olympics.FrontEndAddresses.Append(olympics.DatabaseAddress).Zip(olympics.ServerNames.Skip(1));
@@ -20,7 +20,7 @@ public sealed class RingProcessTests
         await Eventually.TrueAsync("the first leader is elected", () => CountElectionWins(leader) > 0);
         await Eventually.TrueAsync("the successor follows it", () => IsLeaderAsync(leader.First));
 
-        await olympics.KillAsync(leader.Second);
+        await olympics.KillServerAsync(leader.Second);
         await Eventually.TrueAsync("the successor is elected", () => IsLeaderAsync(successor.First));
         await Eventually.TrueAsync("the successor says so", () => CountElectionWins(successor) > 0);
 
@@ -52,6 +52,6 @@ public sealed class RingProcessTests
 
     private sealed class FrequentElectionsFixture(string store) : OlympicsClusterFixture
     {
-        protected override IReadOnlyList<string> Options => ["--store", store, "--election_period", "0.3"];
+        protected override IReadOnlyList<string> ServerArguments => ["--store", store, "--election_period", "0.3"];
     }
 }

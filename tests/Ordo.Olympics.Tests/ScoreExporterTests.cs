@@ -11,50 +11,50 @@ namespace Ordo.Olympics.Tests;
 /// <summary>Tests the replicated store with <c>--files</c>, and switching between the two stores.</summary>
 public sealed class ScoreExporterTests : IAsyncLifetime
 {
-    private const string GaulFile = "Gaul_medal.json";
+    private const string GaulMedalFileName = "Gaul_medal.json";
 
     private readonly MemoryDisk _disk = new();
     private OrdoTestMember _member = null!;
-    private IReplica<Scoreboard> _board = null!;
+    private IReplica<Scoreboard> _scoreboard = null!;
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    private long ReplicatedGold => _board.Read(state => state.Rows["Gaul"]["Gold"].Value);
+    private long ReplicatedGoldCount => _scoreboard.Read(state => state.Rows["Gaul"]["Gold"].Value);
 
     public async ValueTask InitializeAsync()
     {
         _member = await OrdoTestMember.StartAsync();
-        _board = await _member.Client.GetTopic("olympics").JoinAsync<Scoreboard>();
+        _scoreboard = await _member.Client.GetTopic("olympics").JoinAsync<Scoreboard>();
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _board.DisposeAsync();
+        await _scoreboard.DisposeAsync();
         await _member.DisposeAsync();
     }
 
     [Fact]
     public async Task Medals_survive_a_switch_to_the_file_store_and_back()
     {
-        await AddReplicatedAsync(1);
+        await AddGoldToClusterAsync(1);
         await ImportAndExportAsync(_disk);
-        await AddWithFileStoreAsync(4);
+        await AddGoldToFileStoreAsync(4);
 
         await ImportAndExportAsync(_disk);
 
-        Assert.Equal((5, 5), (ReplicatedGold, ReadGoldFromFile(_disk)));
+        Assert.Equal((5, 5), (ReplicatedGoldCount, ReadGoldFromFile(_disk)));
     }
 
     [Fact]
-    public async Task A_file_is_imported_once_and_then_follows_the_cluster()
+    public async Task A_file_is_imported_once_and_then_updated_from_the_cluster()
     {
-        await AddWithFileStoreAsync(4);
+        await AddGoldToFileStoreAsync(4);
         await ImportAndExportAsync(_disk);
-        await AddReplicatedAsync(1); // The front ends continue while the database is down.
+        await AddGoldToClusterAsync(1); // The front ends continue while the database is down.
 
         await ImportAndExportAsync(_disk);
 
-        Assert.Equal((5, 5), (ReplicatedGold, ReadGoldFromFile(_disk)));
+        Assert.Equal((5, 5), (ReplicatedGoldCount, ReadGoldFromFile(_disk)));
     }
 
     [Theory]
@@ -62,36 +62,36 @@ public sealed class ScoreExporterTests : IAsyncLifetime
     [InlineData(false)]
     public async Task Conflicting_changes_block_startup_until_the_file_is_removed(bool wasExported)
     {
-        await AddReplicatedAsync(1);
+        await AddGoldToClusterAsync(1);
         if (wasExported)
         {
             await ImportAndExportAsync(_disk);
         }
 
-        await AddReplicatedAsync(1);
-        await AddWithFileStoreAsync(4);
+        await AddGoldToClusterAsync(1);
+        await AddGoldToFileStoreAsync(4);
 
         var error = await Assert.ThrowsAsync<CommandException>(() => ImportAndExportAsync(_disk));
-        Assert.Contains($"{GaulFile} and the replicated store both", error.Message, StringComparison.Ordinal);
-        Assert.Equal((2, wasExported ? 5 : 4), (ReplicatedGold, ReadGoldFromFile(_disk)));
+        Assert.Contains($"{GaulMedalFileName} and the replicated store both", error.Message, StringComparison.Ordinal);
+        Assert.Equal((2, wasExported ? 5 : 4), (ReplicatedGoldCount, ReadGoldFromFile(_disk)));
 
-        _disk.Delete(GaulFile);
+        _disk.DeleteFile(GaulMedalFileName);
         await ImportAndExportAsync(_disk);
-        Assert.Equal((2, 2), (ReplicatedGold, ReadGoldFromFile(_disk)));
+        Assert.Equal((2, 2), (ReplicatedGoldCount, ReadGoldFromFile(_disk)));
     }
 
     [Fact]
     public async Task The_export_of_another_cluster_is_not_overwritten()
     {
-        await AddReplicatedAsync(5);
+        await AddGoldToClusterAsync(5);
         await ImportAndExportAsync(_disk);
-        await _board.DisposeAsync();
-        _board = await _member.Client.GetTopic("other").JoinAsync<Scoreboard>(cancellationToken: Cancellation);
-        await AddReplicatedAsync(1);
+        await _scoreboard.DisposeAsync();
+        _scoreboard = await _member.Client.GetTopic("other").JoinAsync<Scoreboard>(cancellationToken: Cancellation);
+        await AddGoldToClusterAsync(1);
 
         await Assert.ThrowsAsync<CommandException>(() => ImportAndExportAsync(_disk));
 
-        Assert.Equal((1, 5), (ReplicatedGold, ReadGoldFromFile(_disk)));
+        Assert.Equal((1, 5), (ReplicatedGoldCount, ReadGoldFromFile(_disk)));
     }
 
     [Fact]
@@ -109,26 +109,26 @@ public sealed class ScoreExporterTests : IAsyncLifetime
     [Fact]
     public async Task A_power_failure_during_an_export_does_not_prevent_the_next_start()
     {
-        await AddReplicatedAsync(1);
+        await AddGoldToClusterAsync(1);
         foreach (var seed in TestSeed.GetSeeds(0, 60))
         {
             var (disk, random) = (new MemoryDisk(), new SeededRandom(seed));
             using (var directory = new ScoreDirectory(disk))
             {
-                var exporter = await ScoreExporter.ImportAsync(directory, _board, Cancellation);
+                var exporter = await ScoreExporter.ImportChangedFilesAsync(directory, _scoreboard, Cancellation);
                 exporter.ExportChangedRows();
                 var operationsPerExport = (int)disk.OperationCount;
-                await AddReplicatedAsync(1);
+                await AddGoldToClusterAsync(1);
                 disk.InjectPermanentFailure(random.Next(operationsPerExport));
                 Assert.ThrowsAny<IOException>(exporter.ExportChangedRows);
                 disk.SimulatePowerLoss(random);
             }
 
-            await AddReplicatedAsync(1);
-            var expected = ReplicatedGold;
+            await AddGoldToClusterAsync(1);
+            var expected = ReplicatedGoldCount;
             var error = await Record.ExceptionAsync(() => ImportAndExportAsync(disk));
             Assert.True(error is null, $"Seed {seed}: {error?.Message}");
-            Assert.Equal((seed, expected, expected), (seed, ReplicatedGold, ReadGoldFromFile(disk)));
+            Assert.Equal((seed, expected, expected), (seed, ReplicatedGoldCount, ReadGoldFromFile(disk)));
         }
     }
 
@@ -138,12 +138,15 @@ public sealed class ScoreExporterTests : IAsyncLifetime
         using var folder = new TemporaryFolder();
         using var directory = ScoreDirectory.Open(folder.Path);
         using var stop = new CancellationTokenSource();
-        var running = (await ScoreExporter.ImportAsync(directory, _board, Cancellation)).RunAsync(stop.Token);
+        var running = (await ScoreExporter.ImportChangedFilesAsync(directory, _scoreboard, Cancellation)).RunAsync(
+            stop.Token
+        );
 
-        await AddReplicatedAsync(1);
+        await AddGoldToClusterAsync(1);
 
         await Eventually.TrueAsync("the medal is in the file", () =>
-            directory.Read(GaulFile) == """[{"Bronze":0,"Silver":0,"Gold":1},{"Bronze":0,"Silver":0,"Gold":"5.0"}]"""
+            directory.ReadFile(GaulMedalFileName)
+            == """[{"Bronze":0,"Silver":0,"Gold":1},{"Bronze":0,"Silver":0,"Gold":"5.0"}]"""
         );
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
@@ -152,9 +155,9 @@ public sealed class ScoreExporterTests : IAsyncLifetime
     [Fact]
     public async Task Invalid_file_is_rejected_with_its_name_in_the_error()
     {
-        _disk.SetFileContent(GaulFile, Encoding.UTF8.GetBytes("{bad"));
+        _disk.SetFileContent(GaulMedalFileName, Encoding.UTF8.GetBytes("{bad"));
         var error = await Assert.ThrowsAsync<CommandException>(() => ImportAndExportAsync(_disk));
-        Assert.Contains($"{GaulFile} is invalid", error.Message, StringComparison.Ordinal);
+        Assert.Contains($"{GaulMedalFileName} is invalid", error.Message, StringComparison.Ordinal);
     }
 
     /// <summary>All updates have the same time, because the comparison must not depend on clocks.</summary>
@@ -164,12 +167,13 @@ public sealed class ScoreExporterTests : IAsyncLifetime
     private static long ReadGoldFromFile(IDisk disk)
     {
         using var directory = new ScoreDirectory(disk);
-        return directory.Load(ScoreFile.All.Single(file => file.Name == GaulFile))!["Gold"].Value;
+        return directory.LoadRow(ScoreFile.All.Single(file => file.FileName == GaulMedalFileName))!["Gold"].Value;
     }
 
-    private Task<bool> AddReplicatedAsync(int count) => _board.SubmitAsync(CreateGoldMedals(count), Cancellation);
+    private Task<bool> AddGoldToClusterAsync(int count) =>
+        _scoreboard.SubmitAsync(CreateGoldMedals(count), Cancellation);
 
-    private async Task AddWithFileStoreAsync(int count)
+    private async Task AddGoldToFileStoreAsync(int count)
     {
         using var directory = new ScoreDirectory(_disk);
         await new FileScoreStore(directory, TimeProvider.System).WriteAsync(CreateGoldMedals(count));
@@ -178,7 +182,7 @@ public sealed class ScoreExporterTests : IAsyncLifetime
     private async Task ImportAndExportAsync(IDisk disk)
     {
         using var directory = new ScoreDirectory(disk);
-        var exporter = await ScoreExporter.ImportAsync(directory, _board, Cancellation);
+        var exporter = await ScoreExporter.ImportChangedFilesAsync(directory, _scoreboard, Cancellation);
         exporter.ExportChangedRows();
     }
 }

@@ -29,7 +29,7 @@ public sealed class ScoreboardPageTests(ChromiumFixture chromium, OlympicsUpFixt
     }
 
     [Fact]
-    public async Task Updates_from_the_Cacofonix_page_appear_on_the_scoreboard()
+    public async Task Updates_from_the_score_entry_page_appear_on_the_scoreboard()
     {
         var (board, _) = await OpenPageAsync("");
         var (page, browserErrors) = await OpenPageAsync("cacofonix");

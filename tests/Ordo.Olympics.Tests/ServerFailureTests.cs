@@ -15,7 +15,7 @@ public sealed class ServerFailureTests(OlympicsClusterFixture olympics) : IClass
     [InlineData("frontend 1")]
     [InlineData("database")]
     public Task No_acknowledged_medal_is_lost_when_any_server_is_killed(string server) =>
-        olympics.AssertNoMedalLostDuringAsync(() => olympics.KillAndRestartAsync(server));
+        olympics.AssertNoMedalLostDuringAsync(() => olympics.KillAndRestartServerAsync(server));
 
     [Fact]
     public Task Twenty_random_crashes_lose_no_acknowledged_medal()
@@ -25,7 +25,7 @@ public sealed class ServerFailureTests(OlympicsClusterFixture olympics) : IClass
         {
             for (var crash = 0; crash < 20; crash++)
             {
-                await olympics.KillAndRestartAsync(olympics.ServerNames[random.Next(olympics.ServerNames.Count)]);
+                await olympics.KillAndRestartServerAsync(olympics.ServerNames[random.Next(olympics.ServerNames.Count)]);
             }
         });
     }
@@ -61,13 +61,13 @@ public sealed class ServerFailureTests(OlympicsClusterFixture olympics) : IClass
         );
         await listener.StartAsync(TestContext.Current.CancellationToken);
         await olympics.CallAsync(olympics.FrontEndAddresses[0], $"registerClient/127.0.0.1:{listener.Port}/Luge");
-        await olympics.KillAsync("frontend 0");
+        await olympics.KillServerAsync("frontend 0");
         await Eventually.TrueAsync("a score is set", async () =>
             $"{(await olympics.CallAsync(olympics.FrontEndAddresses[1], $"setScore/Luge/4/5/{OlympicsClusterFixture.Secret}"))?["response"]}"
             == "success"
         );
         await Eventually.TrueAsync("it is told", () => received.Contains("pushUpdate/Luge/4/5"));
-        await olympics.RestartAsync("frontend 0");
+        await olympics.RestartServerAsync("frontend 0");
         await olympics.WaitUntilAllRegisteredAsync();
     }
 

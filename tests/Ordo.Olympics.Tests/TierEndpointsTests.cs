@@ -21,11 +21,11 @@ public sealed class TierEndpointsTests : IAsyncLifetime
     private readonly PeerClient _peerClient = new(timeoutSeconds: Eventually.DefaultTimeout.TotalSeconds);
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private readonly List<IAsyncDisposable> _disposables = [];
-    private readonly List<string> _frontEnds = [];
+    private readonly List<string> _frontEndAddresses = [];
     private readonly CancellationTokenSource _stop = new();
     private readonly FakeTimeProvider _time = new();
-    private string _database = "";
-    private string _dispatcher = "";
+    private string _databaseAddress = "";
+    private string _dispatcherAddress = "";
 
     public async ValueTask InitializeAsync()
     {
@@ -34,11 +34,11 @@ public sealed class TierEndpointsTests : IAsyncLifetime
         for (var frontEndId = 0; frontEndId < 2; frontEndId++)
         {
             var address = AllocateAddress();
-            var registry = await RegisterAsync(member.Client, address, ServerTier.FrontEnd);
-            var group = await member.Client.GetTopic("olympics-requests").JoinAsync<ReplicatedGroup>();
+            var registry = await RegisterServerAsync(member.Client, address, ServerTier.FrontEnd);
+            var group = await member.Client.GetTopic("olympics-requests").JoinAsync<ReplicatedMulticastGroup>();
             _disposables.Add(group);
-            var board = await JoinStoreAsync(member.Client);
-            var pushNotifier = new PushNotifier(registry, board, () => _frontEnds, _peerClient);
+            var board = await OpenReplicatedStoreAsync(member.Client);
+            var pushNotifier = new PushNotifier(registry, board, () => _frontEndAddresses, _peerClient);
             _ = pushNotifier.RunAsync(_stop.Token);
             await StartServerAsync(
                 address,
@@ -50,18 +50,18 @@ public sealed class TierEndpointsTests : IAsyncLifetime
                     new MulticastLoop(frontEndId, address, group)
                 )
             );
-            _frontEnds.Add(address);
+            _frontEndAddresses.Add(address);
         }
 
-        _database = await StartServerAsync(
+        _databaseAddress = await StartServerAsync(
             AllocateAddress(),
-            TierEndpoints.ForDatabase(CreateScoreService(await JoinStoreAsync(member.Client)))
+            TierEndpoints.ForDatabase(CreateScoreService(await OpenReplicatedStoreAsync(member.Client)))
         );
-        _dispatcher = AllocateAddress();
+        _dispatcherAddress = AllocateAddress();
         await StartServerAsync(
-            _dispatcher,
+            _dispatcherAddress,
             TierEndpoints.ForDispatcher(
-                await RegisterAsync(member.Client, _dispatcher, ServerTier.Dispatcher),
+                await RegisterServerAsync(member.Client, _dispatcherAddress, ServerTier.Dispatcher),
                 async server => await _peerClient.CallAsync(server, "ping") is not null
             )
         );
@@ -83,7 +83,7 @@ public sealed class TierEndpointsTests : IAsyncLifetime
     [Fact]
     public async Task Medal_tally_is_initially_zero()
     {
-        var response = await CallAsync(_frontEnds[0], "getMedalTally/Rome");
+        var response = await CallAsync(_frontEndAddresses[0], "getMedalTally/Rome");
         Assert.Equal(
             """{"response":"success","medals":{"Bronze":0,"Silver":0,"Gold":0},"time":{"Bronze":0,"Silver":0,"Gold":0}}""",
             response.ToJsonString()
@@ -95,9 +95,9 @@ public sealed class TierEndpointsTests : IAsyncLifetime
     {
         Assert.Equal(
             """{"response":"success"}""",
-            (await CallAsync(_frontEnds[0], $"/setScore/Stone%20Curling/3/7/{Secret}/")).ToJsonString()
+            (await CallAsync(_frontEndAddresses[0], $"/setScore/Stone%20Curling/3/7/{Secret}/")).ToJsonString()
         );
-        var response = await CallAsync(_frontEnds[0], "getScore/Stone%20Curling");
+        var response = await CallAsync(_frontEndAddresses[0], "getScore/Stone%20Curling");
         Assert.Equal("""{"Gaul":7,"Rome":3}""", response["scores"]!.ToJsonString());
         Assert.Matches("^[0-9]{10}\\.[0-9]{6}$", (string)response["time"]!["Gaul"]!);
     }
@@ -108,10 +108,10 @@ public sealed class TierEndpointsTests : IAsyncLifetime
         await Task.WhenAll(
             Enumerable
                 .Range(0, 1000)
-                .Select(number => CallAsync(_frontEnds[number % 2], $"incrementMedalTally/Gaul/gold/{Secret}"))
+                .Select(number => CallAsync(_frontEndAddresses[number % 2], $"incrementMedalTally/Gaul/gold/{Secret}"))
         );
-        await CallAsync(_database, $"increment_medal_tally/Gaul/Gold/{Secret}/1795173585.5");
-        var response = await CallAsync(_database, "query_medal_tally_by_team/Gaul");
+        await CallAsync(_databaseAddress, $"increment_medal_tally/Gaul/Gold/{Secret}/1795173585.5");
+        var response = await CallAsync(_databaseAddress, "query_medal_tally_by_team/Gaul");
         Assert.Equal(
             (1001, "1795173585.500000"),
             ((int)response["medals"]!["Gold"]!, (string)response["time"]!["Gold"]!)
@@ -129,7 +129,7 @@ public sealed class TierEndpointsTests : IAsyncLifetime
     [InlineData("", "Invalid Request '/'")]
     public async Task Invalid_request_fails_with_a_reason(string request, string reason)
     {
-        var pendingResponse = CallAsync(_frontEnds[0], request);
+        var pendingResponse = CallAsync(_frontEndAddresses[0], request);
         await Eventually.TrueAsync("it is answered", () =>
         {
             _time.Advance(TimeSpan.FromSeconds(1)); // A wrong secret has to wait.
@@ -142,8 +142,8 @@ public sealed class TierEndpointsTests : IAsyncLifetime
     [Fact]
     public async Task Wrong_secret_delays_only_its_own_request()
     {
-        var guess = CallAsync(_frontEnds[0], "signIn/guess");
-        Assert.Equal("success", (string)(await CallAsync(_frontEnds[0], $"signIn/{Secret}"))["response"]!);
+        var guess = CallAsync(_frontEndAddresses[0], "signIn/guess");
+        Assert.Equal("success", (string)(await CallAsync(_frontEndAddresses[0], $"signIn/{Secret}"))["response"]!);
         Assert.False(guess.IsCompleted);
         await Eventually.TrueAsync("the guess is answered", () =>
         {
@@ -155,35 +155,39 @@ public sealed class TierEndpointsTests : IAsyncLifetime
     [Fact]
     public async Task Dispatcher_balances_clients_and_reuses_a_released_front_end()
     {
-        Assert.Equal(_frontEnds.Order(), new[] { await GetServerAsync(), await GetServerAsync() }.Order());
+        Assert.Equal(
+            _frontEndAddresses.Order(),
+            new[] { await GetAssignedFrontEndAsync(), await GetAssignedFrontEndAsync() }.Order()
+        );
         Assert.Equal(
             "success",
-            (string)(await CallAsync(_dispatcher, $"releaseServer/http://{_frontEnds[1]}"))["response"]!
+            (string)(await CallAsync(_dispatcherAddress, $"releaseServer/http://{_frontEndAddresses[1]}"))["response"]!
         );
-        Assert.Equal(_frontEnds[1], await GetServerAsync());
+        Assert.Equal(_frontEndAddresses[1], await GetAssignedFrontEndAsync());
     }
 
     private static string AllocateAddress() => $"127.0.0.1:{FreePorts.AllocateTcp()}";
 
     private ScoreService CreateScoreService(IScoreStore store) => new(store, Secret, _time);
 
-    private async Task<ReplicatedScoreStore> JoinStoreAsync(IOrdoClient client)
+    private async Task<ReplicatedScoreStore> OpenReplicatedStoreAsync(IOrdoClient client)
     {
         var board = await client.GetTopic("olympics").JoinAsync<Scoreboard>();
         _disposables.Add(board);
         return new ReplicatedScoreStore(board, pullInterval: null, TimeProvider.System);
     }
 
-    private async Task<ServerRegistry> RegisterAsync(IOrdoClient client, string address, ServerTier tier)
+    private async Task<ServerRegistry> RegisterServerAsync(IOrdoClient client, string address, ServerTier tier)
     {
-        var servers = await client.GetTopic("olympics-servers").JoinAsync<ReplicatedRegistry>();
+        var servers = await client.GetTopic("olympics-servers").JoinAsync<ReplicatedServerRegistry>();
         _disposables.Add(servers);
         var self = new ServerEntry(address, tier, 1, 0);
         await servers.SubmitAsync(new RegistryChange.Heartbeat(self));
         return new ServerRegistry(servers, self);
     }
 
-    private async Task<string> GetServerAsync() => (string)(await CallAsync(_dispatcher, "getServer"))["server"]!;
+    private async Task<string> GetAssignedFrontEndAsync() =>
+        (string)(await CallAsync(_dispatcherAddress, "getServer"))["server"]!;
 
     private async Task<JsonObject> CallAsync(string server, string request) =>
         JsonNode

@@ -47,7 +47,7 @@ public sealed class TotallyOrderedMulticastTests
         receiver.ReceiveMessage(message);
         Assert.Equal(["a"], DeliverAll(receiver));
 
-        Assert.Equal(message.Timestamp, receiver.ReceiveMessage(message).Message);
+        Assert.Equal(message.Timestamp, receiver.ReceiveMessage(message).MessageTimestamp);
         Assert.Empty(DeliverAll(receiver));
     }
 
@@ -65,7 +65,7 @@ public sealed class TotallyOrderedMulticastTests
     [Fact]
     public void Total_order_holds_despite_restarts_and_broken_channels()
     {
-        foreach (var seed in TestSeed.GetSeeds(0, TestRun.ChooseRounds(defaultTier: 200, higherTiers: 3000)))
+        foreach (var seed in TestSeed.GetSeeds(0, TestRun.ChooseRoundCountByTier(defaultTier: 200, higherTiers: 3000)))
         {
             Assert.True(new SimulatedNetwork(seed, reorders: false).RunAndCheckTotalOrder(), $"Seed {seed} failed.");
         }

@@ -10,7 +10,7 @@ public sealed class ViewMulticastTests
     [Fact]
     public void Members_deliver_in_the_same_order_despite_crashes()
     {
-        foreach (var seed in TestSeed.GetSeeds(0, TestRun.ChooseRounds(defaultTier: 500, higherTiers: 3000)))
+        foreach (var seed in TestSeed.GetSeeds(0, TestRun.ChooseRoundCountByTier(defaultTier: 500, higherTiers: 3000)))
         {
             new Simulation(seed).Run();
         }
@@ -21,11 +21,11 @@ public sealed class ViewMulticastTests
         private readonly ulong _seed;
         private readonly SeededRandom _random;
         private readonly int _memberCount;
-        private readonly List<ViewMulticast> _machines = [];
+        private readonly List<ViewMulticast> _members = [];
         private readonly List<List<LamportTimestamp>> _delivered = [];
         private readonly List<LamportTimestamp> _submitted = [];
         private readonly Dictionary<(int From, int To), Queue<GroupMessage?>> _channels = [];
-        private readonly HashSet<int> _crashed = [];
+        private readonly HashSet<int> _crashedMembers = [];
 
         public Simulation(ulong seed)
         {
@@ -33,7 +33,7 @@ public sealed class ViewMulticastTests
             _memberCount = 2 + _random.Next(4);
             for (var pid = 0; pid < _memberCount; pid++)
             {
-                _machines.Add(new ViewMulticast([.. Enumerable.Range(0, _memberCount)], pid));
+                _members.Add(new ViewMulticast([.. Enumerable.Range(0, _memberCount)], pid));
                 _delivered.Add([]);
                 for (var other = 0; other < _memberCount; other++)
                 {
@@ -42,7 +42,8 @@ public sealed class ViewMulticastTests
             }
         }
 
-        private IEnumerable<int> LiveMembers => Enumerable.Range(0, _memberCount).Where(pid => !_crashed.Contains(pid));
+        private IEnumerable<int> LiveMembers =>
+            Enumerable.Range(0, _memberCount).Where(pid => !_crashedMembers.Contains(pid));
 
         public void Run()
         {
@@ -53,14 +54,14 @@ public sealed class ViewMulticastTests
                     case < 6:
                         var pid = PickRandom(LiveMembers);
                         var count = 1 + _random.Next(3);
-                        var timestamp = _machines[pid].Submit(count);
+                        var timestamp = _members[pid].MulticastRequests(count);
                         _submitted.AddRange(
                             Enumerable.Range(0, count).Select(index => timestamp with { Time = timestamp.Time + index })
                         );
                         CollectOutput(pid);
                         break;
-                    case 6 when _crashed.Count < _memberCount - 1 && _random.NextBool(0.15):
-                        Kill(PickRandom(LiveMembers));
+                    case 6 when _crashedMembers.Count < _memberCount - 1 && _random.NextBool(0.15):
+                        KillMember(PickRandom(LiveMembers));
                         break;
                     default:
                         Transmit(PickRandom(Enumerable.Range(0, _memberCount)), PickRandom(LiveMembers));
@@ -68,7 +69,7 @@ public sealed class ViewMulticastTests
                 }
             }
 
-            while (_channels.Any(channel => channel.Value.Count > 0 && !_crashed.Contains(channel.Key.To)))
+            while (_channels.Any(channel => channel.Value.Count > 0 && !_crashedMembers.Contains(channel.Key.To)))
             {
                 foreach (var (from, to) in _channels.Keys)
                 {
@@ -82,9 +83,9 @@ public sealed class ViewMulticastTests
         /// <summary>
         /// A front-end ends: of what it has sent each other one gets some beginning, and then sees the channel end.
         /// </summary>
-        private void Kill(int pid)
+        private void KillMember(int pid)
         {
-            _crashed.Add(pid);
+            _crashedMembers.Add(pid);
             foreach (var other in LiveMembers)
             {
                 var channel = _channels[(pid, other)];
@@ -97,18 +98,18 @@ public sealed class ViewMulticastTests
 
         private void Transmit(int from, int to)
         {
-            if (from == to || _crashed.Contains(to) || !_channels[(from, to)].TryDequeue(out var message))
+            if (from == to || _crashedMembers.Contains(to) || !_channels[(from, to)].TryDequeue(out var message))
             {
                 return;
             }
 
             if (message is null)
             {
-                _machines[to].OnMemberFailed(from);
+                _members[to].OnMemberFailed(from);
             }
             else
             {
-                _machines[to].Receive(from, message);
+                _members[to].Receive(from, message);
             }
 
             CollectOutput(to);
@@ -116,7 +117,7 @@ public sealed class ViewMulticastTests
 
         private void CollectOutput(int pid)
         {
-            var machine = _machines[pid];
+            var machine = _members[pid];
             _delivered[pid].AddRange(machine.Delivered);
             machine.Delivered.Clear();
             foreach (var other in LiveMembers.Where(other => other != pid))
@@ -138,13 +139,13 @@ public sealed class ViewMulticastTests
                     $"seed {_seed}: {pid} has another order"
                 );
                 Assert.True(
-                    _crashed.Contains(pid) || _delivered[pid].Count == longest.Count,
+                    _crashedMembers.Contains(pid) || _delivered[pid].Count == longest.Count,
                     $"seed {_seed}: {pid} lacks some"
                 );
             }
 
             Assert.True(
-                _submitted.Where(timestamp => !_crashed.Contains(timestamp.Sender)).All(longest.Contains),
+                _submitted.Where(timestamp => !_crashedMembers.Contains(timestamp.Sender)).All(longest.Contains),
                 $"seed {_seed}: a request of the living is lost"
             );
         }

@@ -5,7 +5,7 @@ public sealed class CapturedLines
 {
     private readonly Lock _lock = new();
     private readonly List<string> _lines = [];
-    private TaskCompletionSource _changed = CreateSignal();
+    private TaskCompletionSource _changedSignal = CreateSignal();
     private bool _isComplete;
 
     /// <summary>The lines so far.</summary>
@@ -35,7 +35,7 @@ public sealed class CapturedLines
                 _lines.Add(line);
             }
 
-            (changed, _changed) = (_changed, CreateSignal());
+            (changed, _changedSignal) = (_changedSignal, CreateSignal());
         }
 
         changed.SetResult();
@@ -73,7 +73,7 @@ public sealed class CapturedLines
     {
         lock (_lock)
         {
-            return (index < _lines.Count ? _lines[index] : null, _isComplete, _changed.Task);
+            return (index < _lines.Count ? _lines[index] : null, _isComplete, _changedSignal.Task);
         }
     }
 

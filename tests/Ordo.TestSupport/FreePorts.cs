@@ -20,9 +20,9 @@ public static class FreePorts
     /// The most ports that one cluster or ring of the tests takes is 120; so 45 test programs have a block at the same
     /// time.
     /// </summary>
-    private const int BlockSize = 500;
+    private const int PortsPerBlock = 500;
 
-    private const int BlockCount = (MaxPortExclusive - MinPort) / BlockSize;
+    private const int BlockCount = (MaxPortExclusive - MinPort) / PortsPerBlock;
 
     private static readonly Lock AllocationLock = new();
 
@@ -63,8 +63,8 @@ public static class FreePorts
             {
                 if (_nextPairedPort + count > _pairedBlockEnd)
                 {
-                    _nextPairedPort = ClaimBlock(distance);
-                    _pairedBlockEnd = _nextPairedPort + BlockSize;
+                    _nextPairedPort = ClaimPortBlock(distance);
+                    _pairedBlockEnd = _nextPairedPort + PortsPerBlock;
                 }
 
                 var first = _nextPairedPort;
@@ -82,15 +82,15 @@ public static class FreePorts
 
     private static int Allocate(int count, Func<int, bool> isFree)
     {
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(count, BlockSize);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(count, PortsPerBlock);
         lock (AllocationLock)
         {
             while (true)
             {
                 if (_nextPort + count > _blockEnd)
                 {
-                    _nextPort = ClaimBlock();
-                    _blockEnd = _nextPort + BlockSize;
+                    _nextPort = ClaimPortBlock();
+                    _blockEnd = _nextPort + PortsPerBlock;
                 }
 
                 var first = _nextPort;
@@ -104,16 +104,16 @@ public static class FreePorts
     }
 
     /// <param name="pairDistance">How far below it another block is to be claimed as well; 0 for none.</param>
-    private static int ClaimBlock(int pairDistance = 0)
+    private static int ClaimPortBlock(int pairDistance = 0)
     {
         var start = Random.Shared.Next(BlockCount);
         for (var i = 0; i < BlockCount; i++)
         {
-            var first = MinPort + ((start + i) % BlockCount * BlockSize);
+            var first = MinPort + ((start + i) % BlockCount * PortsPerBlock);
             if (
                 first - pairDistance >= MinPort
-                && TryClaimBlock(first)
-                && (pairDistance == 0 || TryClaimBlock(first - pairDistance))
+                && TryClaimPortBlock(first)
+                && (pairDistance == 0 || TryClaimPortBlock(first - pairDistance))
             )
             {
                 return first; // One whose twin is taken stays claimed: there are enough.
@@ -125,7 +125,7 @@ public static class FreePorts
         );
     }
 
-    private static bool TryClaimBlock(int first)
+    private static bool TryClaimPortBlock(int first)
     {
         try
         {

@@ -7,7 +7,7 @@ public static class MarkdownGuide
     private const string ShellBlockStart = "```sh";
 
     /// <summary>How a block of shell begins whose commands run until somebody ends them.</summary>
-    private const string ServerBlockStart = "```sh server";
+    private const string LongRunningShellBlockStart = "```sh server";
 
     /// <summary>The lines of all blocks of shell, in the order of the page.</summary>
     /// <param name="page">The page, named from the root of the repository.</param>
@@ -21,9 +21,9 @@ public static class MarkdownGuide
             {
                 block = block is null ? line : null;
             }
-            else if (block is ShellBlockStart or ServerBlockStart)
+            else if (block is ShellBlockStart or LongRunningShellBlockStart)
             {
-                commands.Add((line, block == ServerBlockStart));
+                commands.Add((line, block == LongRunningShellBlockStart));
             }
         }
 

@@ -11,7 +11,7 @@ public static class Python
     /// </summary>
     private const string InterpreterPath = "/usr/bin/python3";
 
-    private static readonly ConcurrentDictionary<string, bool> ImportCache = new();
+    private static readonly ConcurrentDictionary<string, bool> CanImportCache = new();
 
     /// <summary>Starts a script. Python and the packages are a <see cref="Prerequisite"/> of the test.</summary>
     /// <param name="script">The path of the script, relative to the output directory of the tests.</param>
@@ -28,7 +28,7 @@ public static class Python
         Prerequisite.Require(File.Exists(InterpreterPath), InterpreterPath);
         foreach (var package in packages)
         {
-            Prerequisite.Require(ImportCache.GetOrAdd(package, CanImport), $"the Python module {package}");
+            Prerequisite.Require(CanImportCache.GetOrAdd(package, CanImport), $"the Python module {package}");
         }
 
         return TestProcess.Start(

@@ -17,48 +17,48 @@ public sealed class TestProcess : IAsyncDisposable
     /// <summary>
     /// What reads a setting of ours; a program under test must not see those of whoever runs the tests.
     /// </summary>
-    private const string OrdoVariablePrefix = "ORDO_";
+    private const string OrdoEnvironmentVariablePrefix = "ORDO_";
 
     private static readonly ConcurrentDictionary<int, Process> RunningProcesses = new();
 
     private readonly Process _process;
-    private readonly string _command;
-    private readonly CapturedLines _output = new();
-    private readonly CapturedLines _errors = new();
+    private readonly string _commandLine;
+    private readonly CapturedLines _standardOutput = new();
+    private readonly CapturedLines _standardError = new();
     private int _nextLineIndex;
 
     /// <summary>A limit of time ends these tests by SIGTERM, which is no exit of a process to .NET.</summary>
     private static readonly PosixSignalRegistration SigtermRegistration = PosixSignalRegistration.Create(
         PosixSignal.SIGTERM,
-        _ => KillAll()
+        _ => KillAllRunningProcesses()
     );
 
-    static TestProcess() => AppDomain.CurrentDomain.ProcessExit += (_, _) => KillAll();
+    static TestProcess() => AppDomain.CurrentDomain.ProcessExit += (_, _) => KillAllRunningProcesses();
 
     private TestProcess(Process process, string command)
     {
         _process = process;
-        _command = command;
+        _commandLine = command;
         Id = process.Id;
         RunningProcesses[Id] = process;
-        process.OutputDataReceived += (_, line) => _output.Add(line.Data);
-        process.ErrorDataReceived += (_, line) => _errors.Add(line.Data);
+        process.OutputDataReceived += (_, line) => _standardOutput.Add(line.Data);
+        process.ErrorDataReceived += (_, line) => _standardError.Add(line.Data);
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
-        Exited = MonitorExitAsync();
+        ExitCodeTask = MonitorExitAsync();
     }
 
     /// <summary>Its process id.</summary>
     public int Id { get; }
 
     /// <summary>Its exit code, once it has ended and everything it printed was read.</summary>
-    public Task<int> Exited { get; }
+    public Task<int> ExitCodeTask { get; }
 
     /// <summary>The lines of its standard output so far.</summary>
-    public IReadOnlyList<string> OutputLines => _output.Lines;
+    public IReadOnlyList<string> OutputLines => _standardOutput.Lines;
 
     /// <summary>The lines of its standard error so far.</summary>
-    public IReadOnlyList<string> ErrorLines => _errors.Lines;
+    public IReadOnlyList<string> ErrorLines => _standardError.Lines;
 
     /// <summary>
     /// Starts a program in a working folder. Its standard input is open and empty. Ctrl-C and the end of a terminal
@@ -82,7 +82,9 @@ public sealed class TestProcess : IAsyncDisposable
         };
         foreach (
             var name in startInfo
-                .Environment.Keys.Where(name => name.StartsWith(OrdoVariablePrefix, StringComparison.Ordinal))
+                .Environment.Keys.Where(name =>
+                    name.StartsWith(OrdoEnvironmentVariablePrefix, StringComparison.Ordinal)
+                )
                 .ToList()
         )
         {
@@ -158,7 +160,7 @@ public sealed class TestProcess : IAsyncDisposable
     {
         if (ErrorLines.FirstOrDefault(line => line.Contains(" is taken", StringComparison.Ordinal)) is { } error)
         {
-            throw new TestSetupException($"'{_command}' could not listen: {error}");
+            throw new TestSetupException($"'{_commandLine}' could not listen: {error}");
         }
     }
 
@@ -179,13 +181,13 @@ public sealed class TestProcess : IAsyncDisposable
     public async Task<string> WaitForOutputLineAsync(
         Func<string, bool> predicate,
         [CallerArgumentExpression(nameof(predicate))] string description = ""
-    ) => (await WaitForLineAsync(_output, 0, predicate, description)).Line;
+    ) => (await WaitForLineAsync(_standardOutput, 0, predicate, description)).Line;
 
     /// <summary>The first line of its standard error that is meant; waits for it.</summary>
     public async Task<string> WaitForErrorLineAsync(
         Func<string, bool> predicate,
         [CallerArgumentExpression(nameof(predicate))] string description = ""
-    ) => (await WaitForLineAsync(_errors, 0, predicate, description)).Line;
+    ) => (await WaitForLineAsync(_standardError, 0, predicate, description)).Line;
 
     /// <summary>
     /// The first line of its output that is meant, behind the one that this gave before; waits for it.
@@ -195,7 +197,7 @@ public sealed class TestProcess : IAsyncDisposable
         [CallerArgumentExpression(nameof(predicate))] string description = ""
     )
     {
-        var (line, nextIndex) = await WaitForLineAsync(_output, _nextLineIndex, predicate, description);
+        var (line, nextIndex) = await WaitForLineAsync(_standardOutput, _nextLineIndex, predicate, description);
         _nextLineIndex = nextIndex;
         return line;
     }
@@ -205,11 +207,11 @@ public sealed class TestProcess : IAsyncDisposable
     {
         try
         {
-            return await Exited.WaitAsync(Eventually.DefaultTimeout, TestContext.Current.CancellationToken);
+            return await ExitCodeTask.WaitAsync(Eventually.DefaultTimeout, TestContext.Current.CancellationToken);
         }
         catch (TimeoutException)
         {
-            throw CreateFailure($"It has not ended within {Eventually.DefaultTimeout}");
+            throw CreateExceptionWithOutput($"It has not ended within {Eventually.DefaultTimeout}");
         }
     }
 
@@ -242,16 +244,16 @@ public sealed class TestProcess : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        if (!Exited.IsCompleted)
+        if (!ExitCodeTask.IsCompleted)
         {
             _process.Kill();
-            await Exited;
+            await ExitCodeTask;
         }
 
         _process.Dispose();
     }
 
-    private static void KillAll()
+    private static void KillAllRunningProcesses()
     {
         foreach (var process in RunningProcesses.Values)
         {
@@ -277,20 +279,22 @@ public sealed class TestProcess : IAsyncDisposable
             return await lines
                 .WaitForLineAsync(startIndex, predicate)
                 .WaitAsync(Eventually.DefaultTimeout, TestContext.Current.CancellationToken)
-                ?? throw CreateFailure($"It printed no line that is meant ({description}) and ended");
+                ?? throw CreateExceptionWithOutput($"It printed no line that is meant ({description}) and ended");
         }
         catch (TimeoutException)
         {
-            throw CreateFailure($"It printed no line that is meant ({description}) within {Eventually.DefaultTimeout}");
+            throw CreateExceptionWithOutput(
+                $"It printed no line that is meant ({description}) within {Eventually.DefaultTimeout}"
+            );
         }
     }
 
-    private InvalidOperationException CreateFailure(string message) =>
+    private InvalidOperationException CreateExceptionWithOutput(string message) =>
         new(
             string.Join(
                 '\n',
                 [
-                    $"{message}: {_command}",
+                    $"{message}: {_commandLine}",
                     "Its output:",
                     .. OutputLines.TakeLast(MaxDiagnosticLines),
                     "Its standard error:",

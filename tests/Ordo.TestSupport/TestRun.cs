@@ -21,6 +21,6 @@ public static class TestRun
     /// <summary>
     /// Chooses how many rounds a long randomized test runs. The default tier runs fewer, to stay fast.
     /// </summary>
-    public static int ChooseRounds(int defaultTier, int higherTiers) =>
+    public static int ChooseRoundCountByTier(int defaultTier, int higherTiers) =>
         Tier == TestTier.Default ? defaultTier : higherTiers;
 }

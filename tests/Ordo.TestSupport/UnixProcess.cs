@@ -54,7 +54,7 @@ public static partial class UnixProcess
     public static void InterruptGroup(int leaderPid) => Assert.Equal(0, SendSignal(-leaderPid, SigInt));
 
     /// <summary>SIGHUP: its terminal is gone.</summary>
-    public static void HangUp(int pid) => Assert.Equal(0, SendSignal(pid, SigHup));
+    public static void SendHangUpSignal(int pid) => Assert.Equal(0, SendSignal(pid, SigHup));
 
     private static string[] GetThreadDirectories(int pid)
     {

@@ -16,7 +16,7 @@ internal static class BenchmarkCommands
     private const int MaxIds = 100_000_000;
 
     /// <summary>A member inside this process.</summary>
-    public static CliCommand CreateEmbeddedCommand()
+    public static CliCommand CreateEmbeddedBenchCommand()
     {
         var command = new CliCommand(
             "embedded",
@@ -37,7 +37,7 @@ internal static class BenchmarkCommands
     }
 
     /// <summary>A cluster beside etcd.</summary>
-    public static CliCommand CreateEtcdCommand()
+    public static CliCommand CreateEtcdComparisonCommand()
     {
         var members = BenchCommand.CreateMembersOption();
         var useEtcdBackend = new Option<bool>("--etcd-backend")
@@ -87,7 +87,7 @@ internal static class BenchmarkCommands
     }
 
     /// <summary>Messages beside ids, Redis Streams and etcd.</summary>
-    public static CliCommand CreateTopicsCommand()
+    public static CliCommand CreatePublishBenchCommand()
     {
         var command = new CliCommand(
             "topics",
@@ -120,7 +120,7 @@ internal static class BenchmarkCommands
     }
 
     /// <summary>Numbers of documents beside ids.</summary>
-    public static CliCommand CreateNumbersCommand()
+    public static CliCommand CreateRegisterNumberBenchCommand()
     {
         var command = new CliCommand(
             "numbers",
@@ -147,7 +147,7 @@ internal static class BenchmarkCommands
     }
 
     /// <summary>What a full register takes.</summary>
-    public static CliCommand CreateRegisterMemoryCommand()
+    public static CliCommand CreateRegisterMemoryBenchCommand()
     {
         var command = new CliCommand(
             "register-memory",
@@ -159,7 +159,7 @@ internal static class BenchmarkCommands
     }
 
     /// <summary>What readers of a topic get.</summary>
-    public static CliCommand CreateReadersCommand()
+    public static CliCommand CreateTopicReadersBenchCommand()
     {
         var seconds = CliOptions.SecondsOption(
             "--seconds",
@@ -167,7 +167,7 @@ internal static class BenchmarkCommands
             1,
             600
         );
-        var data = BenchCommand.CreateDataOption();
+        var data = BenchCommand.CreateDataDirectoryOption();
         var command = new CliCommand(
             "readers",
             "Measures how soon, how fast and by how many readers the messages of a topic are read.",
@@ -193,7 +193,7 @@ internal static class BenchmarkCommands
     }
 
     /// <summary>What many ids cost a member.</summary>
-    public static CliCommand CreateRestartCommand()
+    public static CliCommand CreateRestartBenchCommand()
     {
         var ids = CliOptions.NumberOption(
             "--ids",
@@ -203,7 +203,7 @@ internal static class BenchmarkCommands
         );
         var (members, data, json) = (
             BenchCommand.CreateMembersOption(),
-            BenchCommand.CreateDataOption(),
+            BenchCommand.CreateDataDirectoryOption(),
             CliOptions.JsonOption()
         );
         var command = new CliCommand(
@@ -234,7 +234,7 @@ internal static class BenchmarkCommands
     }
 
     /// <summary>What callers notice of changes.</summary>
-    public static CliCommand CreateMembersCommand()
+    public static CliCommand CreateMembershipChangeBenchCommand()
     {
         var callers = CliOptions.NumberOption("--callers", "How many ask at once. Default 32.", 1, 10_000);
         var mebibytes = CliOptions.NumberOption(
@@ -243,7 +243,7 @@ internal static class BenchmarkCommands
             1,
             900
         );
-        var data = BenchCommand.CreateDataOption();
+        var data = BenchCommand.CreateDataDirectoryOption();
         var command = new CliCommand(
             "members",
             "Replaces the disk of each member and restarts each, under load.",
@@ -270,7 +270,7 @@ internal static class BenchmarkCommands
     }
 
     /// <summary>The start-up time and the throughput of the fixed sequencer.</summary>
-    public static CliCommand CreateTcpIdsCommand()
+    public static CliCommand CreateTcpIdsBenchCommand()
     {
         var servers = CliOptions.NumberOption("--servers", "The number of servers. Default 5.", 1, 1000);
         var processes = new Option<bool>("--processes") { Description = "Run each server in its own process." };
@@ -302,7 +302,7 @@ internal static class BenchmarkCommands
                     stop
                 );
                 Console.Out.WriteLine(
-                    $"{ids} distinct IDs, {perSecond:F0} per second. Servers were skipped {sequencer.SkipCount} times."
+                    $"{ids} distinct IDs, {perSecond:F0} per second. Servers were skipped {sequencer.ServerSkipCount} times."
                 );
                 return 0;
             }

@@ -19,7 +19,7 @@ internal static class BenchmarkComparison
     {
         using (var progress = new ProgressLine())
         {
-            await BenchmarkSeries.MeasureAsync(options, allSeries, progress, stop);
+            await BenchmarkSeries.RunInterleavedAsync(options, allSeries, progress, stop);
         }
 
         allSeries[0].ThrowIfViolations();
@@ -50,7 +50,7 @@ internal static class BenchmarkComparison
                         new[]
                         {
                             $"{ComputeRatios(allSeries[0], other).ElementAt(row):F2}",
-                            FormatRatioQuartiles(allSeries[0].Rounds[row], other.Rounds[row]),
+                            FormatRatioQuartiles(allSeries[0].RoundResultsByPlan[row], other.RoundResultsByPlan[row]),
                         }
                     ),
                 ]);

@@ -11,7 +11,7 @@ namespace Ordo.Benchmarks;
 /// <summary>
 /// A member inside this process, as <c>AddOrdoMember()</c> hosts it, under load: no socket is on the way of an id.
 /// </summary>
-internal sealed class EmbeddedWorkload : IWorkload, IAsyncDisposable
+internal sealed class EmbeddedWorkload : IBenchmarkWorkload, IAsyncDisposable
 {
     private readonly IHost _host;
     private readonly IOrdoClient _client;

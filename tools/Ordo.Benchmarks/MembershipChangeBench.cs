@@ -20,17 +20,17 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
 
     private readonly TemporaryCluster _cluster;
     private readonly ApiServer[] _servers;
-    private readonly ApiClient _api;
+    private readonly ApiClient _apiClient;
     private readonly OrdoClient[] _clients;
-    private readonly ConcurrentQueue<(long StartedAt, double LatencyMs, bool Failed)> _calls = new();
-    private readonly TextTable _table = new("while", "seconds", "ids/s", "slowest ms", "failed", "MB/s");
+    private readonly ConcurrentQueue<(long StartedAt, double LatencyMs, bool Failed)> _callRecords = new();
+    private readonly TextTable _resultsTable = new("while", "seconds", "ids/s", "slowest ms", "failed", "MB/s");
     private volatile bool _isStopping;
 
     private MembershipChangeBench(TemporaryCluster cluster)
     {
         _cluster = cluster;
         _servers = [.. cluster.Members.Select(member => new ApiServer(member.Address, member.ApiPort))];
-        _api = new ApiClient(_servers);
+        _apiClient = new ApiClient(_servers);
         _clients =
         [
             .. Enumerable
@@ -91,7 +91,7 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
             await callerTasks.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        bench._table.Write();
+        bench._resultsTable.Write();
     }
 
     public async ValueTask DisposeAsync() =>
@@ -124,18 +124,18 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
                 failed = true;
             }
 
-            _calls.Enqueue((startedAt, Stopwatch.GetElapsedTime(startedAt).TotalMilliseconds, failed));
+            _callRecords.Enqueue((startedAt, Stopwatch.GetElapsedTime(startedAt).TotalMilliseconds, failed));
         }
     }
 
     private async Task MeasurePhaseAsync(string phaseName, Func<Task> action, int mebibytes = 0)
     {
-        var initialCallCount = _calls.Count;
+        var initialCallCount = _callRecords.Count;
         var startedAt = Stopwatch.GetTimestamp();
         await action();
         var seconds = Stopwatch.GetElapsedTime(startedAt).TotalSeconds;
-        var calls = _calls.Skip(initialCallCount).ToList();
-        _table.AddRow(
+        var calls = _callRecords.Skip(initialCallCount).ToList();
+        _resultsTable.AddRow(
             phaseName,
             $"{seconds:F1}",
             $"{calls.Count / seconds:F0}",
@@ -148,16 +148,16 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
 
     private async Task KillMemberAsync(ClusterFileMember member, CancellationToken stop)
     {
-        await _cluster.KillAsync(member);
+        await _cluster.KillMemberAsync(member);
         await Task.Delay(SteadyStateDuration, stop); // Callers find the other members, which compile what they have not done before.
     }
 
     private async Task ReplaceMemberAsync(ClusterFileMember member, CancellationToken stop)
     {
         Directory.Delete(_cluster.GetDataDirectory(member), recursive: true);
-        _api.Send(new ApiRequest("POST", "/v1/cluster/members") { Body = $$"""{"replace":{{member.Id}}}""" });
+        _apiClient.Send(new ApiRequest("POST", "/v1/cluster/members") { Body = $$"""{"replace":{{member.Id}}}""" });
         _cluster.StartMember(member);
-        while (FetchRole(member) is "awaited")
+        while (FetchMemberRole(member) is "awaited")
         {
             await Task.Delay(PollInterval, stop);
         }
@@ -165,7 +165,7 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
 
     private async Task WaitUntilVoterAsync(ClusterFileMember member, CancellationToken stop)
     {
-        while (FetchRole(member) is not ("follower" or "leader"))
+        while (FetchMemberRole(member) is not ("follower" or "leader"))
         {
             await Task.Delay(PollInterval, stop);
         }
@@ -173,12 +173,12 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
 
     private async Task RestartMemberAsync(ClusterFileMember member, CancellationToken stop)
     {
-        await _cluster.StopAsync(member);
+        await _cluster.StopMemberAsync(member);
         _cluster.StartMember(member);
-        await _cluster.WaitUntilReadyAsync(member, stop);
+        await _cluster.WaitUntilMemberReadyAsync(member, stop);
     }
 
-    private string FetchRole(ClusterFileMember member) =>
+    private string FetchMemberRole(ClusterFileMember member) =>
         ClusterCommand
             .FetchStatus(_servers, TimeSpan.FromSeconds(5))
             .GetArrayItems("members")

@@ -5,15 +5,15 @@ using Ordo.Cli;
 // `ordo` with more verbs: the members under load are this program again, started with `serve`.
 return OrdoProgram.Run(
     args,
-    ("embedded", BenchmarkCommands.CreateEmbeddedCommand),
-    ("etcd", BenchmarkCommands.CreateEtcdCommand),
-    ("restart", BenchmarkCommands.CreateRestartCommand),
-    ("members", BenchmarkCommands.CreateMembersCommand),
-    ("files-failover", FilesFailoverBench.CreateCommand),
-    ("topics", BenchmarkCommands.CreateTopicsCommand),
-    ("readers", BenchmarkCommands.CreateReadersCommand),
+    ("embedded", BenchmarkCommands.CreateEmbeddedBenchCommand),
+    ("etcd", BenchmarkCommands.CreateEtcdComparisonCommand),
+    ("restart", BenchmarkCommands.CreateRestartBenchCommand),
+    ("members", BenchmarkCommands.CreateMembershipChangeBenchCommand),
+    ("files-failover", FileServerFailoverBench.CreateCommand),
+    ("topics", BenchmarkCommands.CreatePublishBenchCommand),
+    ("readers", BenchmarkCommands.CreateTopicReadersBenchCommand),
     ("primary", PrimarySequencerBench.CreateCommand),
-    ("numbers", BenchmarkCommands.CreateNumbersCommand),
-    ("register-memory", BenchmarkCommands.CreateRegisterMemoryCommand),
-    ("tcp-ids", BenchmarkCommands.CreateTcpIdsCommand)
+    ("numbers", BenchmarkCommands.CreateRegisterNumberBenchCommand),
+    ("register-memory", BenchmarkCommands.CreateRegisterMemoryBenchCommand),
+    ("tcp-ids", BenchmarkCommands.CreateTcpIdsBenchCommand)
 );

@@ -11,14 +11,18 @@ namespace Ordo.Benchmarks;
 /// <param name="MemberId">Its number.</param>
 /// <param name="ResidentBytes">Its resident memory when all ids were given.</param>
 /// <param name="DiskBytes">What its directory then takes.</param>
-/// <param name="ReadyMs">How long it took from its new start, after a kill, until it was ready.</param>
-internal sealed record MemberRestartResult(int MemberId, double ResidentBytes, long DiskBytes, double ReadyMs);
+/// <param name="TimeToReadyMs">How long it took from its new start, after a kill, until it was ready.</param>
+internal sealed record MemberRestartResult(int MemberId, double ResidentBytes, long DiskBytes, double TimeToReadyMs);
 
 /// <summary>What came of it all.</summary>
 /// <param name="IdCount">How many ids were given and checked.</param>
-/// <param name="Seconds">How long that took.</param>
-/// <param name="Members">The members.</param>
-internal sealed record RestartResult(int IdCount, double Seconds, IReadOnlyList<MemberRestartResult> Members);
+/// <param name="LoadDurationSeconds">How long that took.</param>
+/// <param name="MemberResults">The members.</param>
+internal sealed record RestartResult(
+    int IdCount,
+    double LoadDurationSeconds,
+    IReadOnlyList<MemberRestartResult> MemberResults
+);
 
 /// <summary>
 /// Gives many ids; then looks at the memory of each member, kills it, and waits until it is ready again.
@@ -80,10 +84,10 @@ internal static class RestartBench
                 SearchOption.AllDirectories
             );
             var disk = files.Sum(file => file.Length);
-            await cluster.KillAsync(member);
+            await cluster.KillMemberAsync(member);
             var restartedAt = Stopwatch.GetTimestamp();
             cluster.StartMember(member);
-            await cluster.WaitUntilReadyAsync(member, stop);
+            await cluster.WaitUntilMemberReadyAsync(member, stop);
             memberResults.Add(
                 new MemberRestartResult(
                     member.Id,
@@ -95,7 +99,7 @@ internal static class RestartBench
         }
 
         recorder.Add(await workload.SendRequestAsync(0), TimeSpan.Zero);
-        return recorder.FindViolation(step: 1) is { } violation
+        return recorder.FindMissingOrDuplicateId(step: 1) is { } violation
             ? throw new CommandException($"An id was lost or doubled: {violation}.")
             : new RestartResult(recorder.Count, seconds, memberResults);
     }
@@ -104,13 +108,13 @@ internal static class RestartBench
     public static void WriteText(RestartResult result)
     {
         var table = new TextTable("member", "RSS MiB", "disk MiB", "ready ms");
-        foreach (var member in result.Members)
+        foreach (var member in result.MemberResults)
         {
             table.AddRow(
                 $"{member.MemberId}",
                 $"{member.ResidentBytes / BytesPerMebibyte:F0}",
                 $"{member.DiskBytes / BytesPerMebibyte:F0}",
-                $"{member.ReadyMs:F0}"
+                $"{member.TimeToReadyMs:F0}"
             );
         }
 
@@ -118,7 +122,7 @@ internal static class RestartBench
         Console.Out.WriteLine(
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"{result.IdCount} ids, all but the last of them in {result.Seconds:F1} s; none was lost or doubled, the restarts included."
+                $"{result.IdCount} ids, all but the last of them in {result.LoadDurationSeconds:F1} s; none was lost or doubled, the restarts included."
             )
         );
     }
@@ -130,13 +134,13 @@ internal static class RestartBench
                 new
                 {
                     ids = result.IdCount,
-                    seconds = Math.Round(result.Seconds, 3),
-                    members = result.Members.Select(member => new
+                    seconds = Math.Round(result.LoadDurationSeconds, 3),
+                    members = result.MemberResults.Select(member => new
                     {
                         id = member.MemberId,
                         residentBytes = member.ResidentBytes,
                         diskBytes = member.DiskBytes,
-                        readyMs = Math.Round(member.ReadyMs, 1),
+                        readyMs = Math.Round(member.TimeToReadyMs, 1),
                     }),
                 }
             )

@@ -10,9 +10,11 @@ internal sealed class SequencerProcess : IAsyncDisposable
     private const string ReadyLine = "Sequencer is now accepting connections...";
 
     private readonly TemporaryDirectory _directory = TemporaryDirectory.Create(parent: null, requireDisk: true);
-    private readonly TaskCompletionSource<TimeSpan> _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<TimeSpan> _startupTimeSource = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
     private readonly ChildProcess _process;
-    private int _skipCount;
+    private int _serverSkipCount;
 
     public SequencerProcess(int servers, bool useSeparateProcesses)
     {
@@ -37,11 +39,11 @@ internal sealed class SequencerProcess : IAsyncDisposable
         {
             if (line == ReadyLine)
             {
-                _ready.SetResult(Stopwatch.GetElapsedTime(startedAt));
+                _startupTimeSource.SetResult(Stopwatch.GetElapsedTime(startedAt));
             }
             else if (line.EndsWith("Clients no longer wait for it.", StringComparison.Ordinal))
             {
-                Interlocked.Increment(ref _skipCount);
+                Interlocked.Increment(ref _serverSkipCount);
             }
         });
     }
@@ -49,13 +51,15 @@ internal sealed class SequencerProcess : IAsyncDisposable
     public HostAndPort Address { get; }
 
     /// <summary>How often the sequencer has skipped a server. A valid measurement has no skips.</summary>
-    public int SkipCount => Volatile.Read(ref _skipCount);
+    public int ServerSkipCount => Volatile.Read(ref _serverSkipCount);
 
     /// <summary>Waits until the sequencer accepts connections, and returns how long its start took.</summary>
     public async Task<TimeSpan> WaitUntilReadyAsync(CancellationToken stop)
     {
-        await Task.WhenAny(_ready.Task, _process.Exited).WaitAsync(stop);
-        return _ready.Task.IsCompleted ? await _ready.Task : throw new CommandException("The sequencer did not start.");
+        await Task.WhenAny(_startupTimeSource.Task, _process.Exited).WaitAsync(stop);
+        return _startupTimeSource.Task.IsCompleted
+            ? await _startupTimeSource.Task
+            : throw new CommandException("The sequencer did not start.");
     }
 
     public async ValueTask DisposeAsync()

@@ -99,8 +99,8 @@ internal static class BenchCommand
                 JsonText.Serialize(
                     new
                     {
-                        finds = result.Finds.Select(ToJsonObject),
-                        saves = result.Puts.Select(ToJsonObject),
+                        finds = result.FindStatistics.Select(ToJsonObject),
+                        saves = result.PutStatistics.Select(ToJsonObject),
                         recoverySeconds = result.RecoveryTimes.Select(kill => Math.Round(kill.TotalSeconds, 3)),
                     }
                 )
@@ -109,7 +109,7 @@ internal static class BenchCommand
         }
 
         var table = new TextTable("callers", "find/s", "p50 ms", "p99 ms", "save/s", "p50 ms ", "p99 ms ");
-        foreach (var ((number, find), (_, put)) in result.Finds.Zip(result.Puts))
+        foreach (var ((number, find), (_, put)) in result.FindStatistics.Zip(result.PutStatistics))
         {
             table.AddRow(
                 $"{number}",

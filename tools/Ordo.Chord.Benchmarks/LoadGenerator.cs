@@ -4,13 +4,13 @@ namespace Ordo.Chord.Benchmarks;
 
 /// <summary>What a load was answered.</summary>
 /// <param name="CallCount">How many calls ended well.</param>
-/// <param name="Seconds">How long it took.</param>
+/// <param name="DurationSeconds">How long it took.</param>
 /// <param name="P50Ms">Half of the calls took no longer.</param>
 /// <param name="P99Ms">99 of 100 took no longer.</param>
-internal sealed record CallStatistics(long CallCount, double Seconds, double P50Ms, double P99Ms)
+internal sealed record CallStatistics(long CallCount, double DurationSeconds, double P50Ms, double P99Ms)
 {
     /// <summary>Calls in a second.</summary>
-    public double CallsPerSecond => CallCount / Seconds;
+    public double CallsPerSecond => CallCount / DurationSeconds;
 }
 
 /// <summary>Callers that call one after the other, each with the next number, for a time.</summary>

@@ -8,21 +8,21 @@ using Ordo.CommandLine;
 namespace Ordo.Chord.Benchmarks;
 
 /// <summary>What was measured on a ring of processes.</summary>
-/// <param name="Finds">For each number of callers over one connection, the rates of <c>find</c>.</param>
-/// <param name="Puts">The same of saving new keys, acknowledged by all holders.</param>
+/// <param name="FindStatistics">For each number of callers over one connection, the rates of <c>find</c>.</param>
+/// <param name="PutStatistics">The same of saving new keys, acknowledged by all holders.</param>
 /// <param name="RecoveryTimes">
 /// For each node that was killed: how long until every key of the bench was found again through the asked node.
 /// </param>
 internal sealed record RingBenchResult(
-    IReadOnlyList<(int Callers, CallStatistics Rates)> Finds,
-    IReadOnlyList<(int Callers, CallStatistics Rates)> Puts,
+    IReadOnlyList<(int Callers, CallStatistics Rates)> FindStatistics,
+    IReadOnlyList<(int Callers, CallStatistics Rates)> PutStatistics,
     IReadOnlyList<TimeSpan> RecoveryTimes
 );
 
 /// <summary>A ring of processes on this machine, and one client with one connection to its first node.</summary>
 internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
 {
-    private const string Address = "127.0.0.1";
+    private const string LoopbackHost = "127.0.0.1";
     private const int MaxConcurrentSaves = 64;
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(6);
     private static readonly TimeSpan RecoveryTimeout = TimeSpan.FromSeconds(30);
@@ -47,7 +47,7 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
         }
 
         _ = HostAndPort.TryParse(GetNodeAddress(1), out var first);
-        using var client = new ClassicClient(first!, CallTimeout);
+        using var client = new ClassicProtocolClient(first!, CallTimeout);
         progress($"saving {options.KeyCount} keys");
         await Parallel.ForEachAsync(
             Enumerable.Range(0, options.KeyCount),
@@ -84,7 +84,7 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
     }
 
     private async Task<CallStatistics> MeasureFindsAsync(
-        ClassicClient client,
+        ClassicProtocolClient client,
         int callers,
         TimeSpan duration,
         CancellationToken stop
@@ -101,7 +101,7 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
     /// Kills nodes one after the other, the asked one never, and waits each time until every key is found.
     /// </summary>
     private async Task<IReadOnlyList<TimeSpan>> MeasureRecoveryAsync(
-        ClassicClient client,
+        ClassicProtocolClient client,
         Action<string> progress,
         CancellationToken stop
     )
@@ -125,7 +125,7 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
                     );
                 }
 
-                if (await IsFoundAsync(client, GetKeyName(key), stop))
+                if (await IsKeyFoundAsync(client, GetKeyName(key), stop))
                 {
                     missing.Dequeue();
                 }
@@ -167,7 +167,7 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
         );
     }
 
-    private static async Task<bool> IsFoundAsync(ClassicClient client, string key, CancellationToken stop)
+    private static async Task<bool> IsKeyFoundAsync(ClassicProtocolClient client, string key, CancellationToken stop)
     {
         try
         {
@@ -183,5 +183,5 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
     private static string GetKeyName(int number) => $"key {number}";
 
     private string GetNodeAddress(int node) =>
-        string.Create(CultureInfo.InvariantCulture, $"{Address}:{options.BasePort + (10 * node)}");
+        string.Create(CultureInfo.InvariantCulture, $"{LoopbackHost}:{options.BasePort + (10 * node)}");
 }

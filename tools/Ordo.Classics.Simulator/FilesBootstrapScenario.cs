@@ -33,7 +33,7 @@ internal sealed class FilesBootstrapScenario
                 new(
                     server,
                     _servers,
-                    IdSeed: _random.NextInRange(1, long.MaxValue / 2),
+                    RequestAndSessionIdSeed: _random.NextInRange(1, long.MaxValue / 2),
                     LeaderToken: _random.NextInRange(1, long.MaxValue / 2)
                 ),
                 records
@@ -67,9 +67,9 @@ internal sealed class FilesBootstrapScenario
     /// <summary>Each survivor keeps running, or is back within two seconds.</summary>
     private void RestartSurvivorsBeforeBootstrap()
     {
-        Restart(_wipedServers, minSeconds: 0, maxSeconds: 0.5, losesDisk: true);
-        Restart([.. _survivors.Where(_ => _random.NextBool(0.7))], minSeconds: 0, maxSeconds: 2);
-        _cluster.Run(TimeSpan.FromSeconds(1));
+        RestartServers(_wipedServers, minSeconds: 0, maxSeconds: 0.5, losesDisk: true);
+        RestartServers([.. _survivors.Where(_ => _random.NextBool(0.7))], minSeconds: 0, maxSeconds: 2);
+        _cluster.RunFor(TimeSpan.FromSeconds(1));
         AssertResponses(
             _wipedServers,
             BuildCreateCommand(),
@@ -82,11 +82,11 @@ internal sealed class FilesBootstrapScenario
     /// <summary>The new history may be shorter or longer than the old one. Both begin with the same command.</summary>
     private void RestartSurvivorsAfterBootstrap()
     {
-        Restart(_wipedServers, minSeconds: 0, maxSeconds: 0.5, losesDisk: true);
-        Restart(_survivors, minSeconds: 6, maxSeconds: 6.5);
-        _cluster.Run(TimeSpan.FromSeconds(5.5));
+        RestartServers(_wipedServers, minSeconds: 0, maxSeconds: 0.5, losesDisk: true);
+        RestartServers(_survivors, minSeconds: 6, maxSeconds: 6.5);
+        _cluster.RunFor(TimeSpan.FromSeconds(5.5));
         var newContents = WriteFile(_wipedServers, "new");
-        _cluster.Run(TimeSpan.FromSeconds(1.5));
+        _cluster.RunFor(TimeSpan.FromSeconds(1.5));
         if (_random.NextBool(0.5))
         {
             RestartAll(); // The servers of both clusters hold elections at the same time.
@@ -98,16 +98,16 @@ internal sealed class FilesBootstrapScenario
 
     private void RestartAll()
     {
-        Restart(_servers, minSeconds: 0, maxSeconds: 0.5);
-        _cluster.Run(TimeSpan.FromSeconds(3));
+        RestartServers(_servers, minSeconds: 0, maxSeconds: 0.5);
+        _cluster.RunFor(TimeSpan.FromSeconds(3));
     }
 
-    private void Restart(int[] servers, double minSeconds, double maxSeconds, bool losesDisk = false)
+    private void RestartServers(int[] servers, double minSeconds, double maxSeconds, bool losesDisk = false)
     {
         foreach (var server in servers)
         {
             var downtime = _random.NextInRange(TimeSpan.FromSeconds(minSeconds), TimeSpan.FromSeconds(maxSeconds));
-            _cluster.Restart(server, downtime, losesDisk);
+            _cluster.RestartNode(server, downtime, losesDisk);
         }
     }
 
@@ -145,7 +145,7 @@ internal sealed class FilesBootstrapScenario
             );
         }
 
-        _cluster.Run(TimeSpan.FromSeconds(seconds));
+        _cluster.RunFor(TimeSpan.FromSeconds(seconds));
         foreach (var server in servers)
         {
             var response = responses.GetValueOrDefault(server, "nothing");

@@ -72,7 +72,7 @@ internal sealed class FilesScenario
     public static void Run(ulong seed, TextWriter? trace, NodeFactory createNode) =>
         new FilesScenario(seed, trace, createNode).Run();
 
-    private static void Check(bool condition, string invariant, Func<string> details)
+    private static void CheckInvariant(bool condition, string invariant, Func<string> details)
     {
         if (!condition)
         {
@@ -87,8 +87,8 @@ internal sealed class FilesScenario
         _cluster.RunWithoutFaults(RecoveryDuration);
 
         var create = new FileCommand("create", FileName, "");
-        RequestFromEveryServer(() => create, "a create", response => response.Contains($"FILE '{FileName}'"));
-        RequestFromEveryServer(CreateNextAppend, "an append", response => response.Contains("WROTE"));
+        CheckEveryServerResponds(() => create, "a create", response => response.Contains($"FILE '{FileName}'"));
+        CheckEveryServerResponds(CreateNextAppend, "an append", response => response.Contains("WROTE"));
 
         var lines = _committedLog
             .Select(transaction => transaction.Command)
@@ -96,7 +96,11 @@ internal sealed class FilesScenario
             .Where(command => command != create)
             .Select(command => $"{command.Text}\n");
         var contents = $"SERVER: READING FILE '{FileName}':\n{string.Concat(lines)}";
-        RequestFromEveryServer(() => new FileCommand("read", FileName, ""), "a read", response => response == contents);
+        CheckEveryServerResponds(
+            () => new FileCommand("read", FileName, ""),
+            "a read",
+            response => response == contents
+        );
     }
 
     private void SendRandomRequests()
@@ -121,7 +125,7 @@ internal sealed class FilesScenario
     }
 
     /// <summary>Checks progress: without faults, every server gives the expected response promptly.</summary>
-    private void RequestFromEveryServer(Func<FileCommand> command, string description, Func<string, bool> isExpected)
+    private void CheckEveryServerResponds(Func<FileCommand> command, string description, Func<string, bool> isExpected)
     {
         var responses = new Dictionary<int, string>();
         foreach (var server in _servers)
@@ -133,7 +137,7 @@ internal sealed class FilesScenario
         foreach (var server in _servers)
         {
             var response = responses.GetValueOrDefault(server, "nothing");
-            Check(isExpected(response), ProgressInvariant, () =>
+            CheckInvariant(isExpected(response), ProgressInvariant, () =>
                 $"Server {server} answered {description} with: {response}"
             );
         }
@@ -162,13 +166,13 @@ internal sealed class FilesScenario
         if (response.Contains("NO QUORUM"))
         {
             _rejectedCommands.Add(command);
-            Check(!_committedCommands.Contains(command), RejectedNeverCommitsInvariant, () =>
+            CheckInvariant(!_committedCommands.Contains(command), RejectedNeverCommitsInvariant, () =>
                 $"'{command}' was already committed."
             );
         }
         else if (!response.Contains("OUTCOME UNKNOWN"))
         {
-            Check(_committedCommands.Contains(command), DurabilityInvariant, () =>
+            CheckInvariant(_committedCommands.Contains(command), DurabilityInvariant, () =>
                 $"No server has committed '{command}'."
             );
         }
@@ -187,7 +191,7 @@ internal sealed class FilesScenario
 
     private void ObserveStep(int server, Effects<Message> effects)
     {
-        foreach (var (_, message) in effects.Messages)
+        foreach (var (_, message) in effects.OutgoingMessages)
         {
             switch (message)
             {
@@ -195,11 +199,11 @@ internal sealed class FilesScenario
                     _caughtUpServers.Add(server);
                     break;
                 case NewLeader proposal:
-                    CheckLeader(server, proposal.Epoch);
+                    CheckOneLeaderPerEpoch(server, proposal.Epoch);
                     break;
                 case NewLeaderCommit commit:
                     _caughtUpServers.Add(server);
-                    CheckLeader(server, commit.Epoch);
+                    CheckOneLeaderPerEpoch(server, commit.Epoch);
                     break;
                 case TransactionsApplied applied:
                     CheckApplied(server, applied);
@@ -212,11 +216,11 @@ internal sealed class FilesScenario
     /// A leader commits only after it has proposed itself to a quorum. The check is thus stricter than the invariant:
     /// no two servers may even start the synchronization phase of the same epoch.
     /// </summary>
-    private void CheckLeader(int server, long epoch)
+    private void CheckOneLeaderPerEpoch(int server, long epoch)
     {
         _leaderByEpoch.TryAdd(epoch, server);
         var first = _leaderByEpoch[epoch];
-        Check(first == server, OneLeaderPerEpochInvariant, () =>
+        CheckInvariant(first == server, OneLeaderPerEpochInvariant, () =>
             $"Servers {first} and {server} both lead epoch {epoch}."
         );
     }
@@ -232,7 +236,7 @@ internal sealed class FilesScenario
             }
 
             var expected = _committedLog[index++];
-            Check(
+            CheckInvariant(
                 expected.Zxid == transaction.Zxid && expected.Command == transaction.Command,
                 TotalOrderInvariant,
                 () => $"Server {server} committed '{transaction}' where another one committed '{expected}'."
@@ -248,8 +252,10 @@ internal sealed class FilesScenario
         _committedLog.Add(transaction);
         if (command.Operation == "append")
         {
-            Check(_committedCommands.Add(command), NoDuplicatesInvariant, () => $"'{command}' was committed again.");
-            Check(!_rejectedCommands.Contains(command), RejectedNeverCommitsInvariant, () =>
+            CheckInvariant(_committedCommands.Add(command), NoDuplicatesInvariant, () =>
+                $"'{command}' was committed again."
+            );
+            CheckInvariant(!_rejectedCommands.Contains(command), RejectedNeverCommitsInvariant, () =>
                 $"'{command}' was committed later."
             );
         }

@@ -31,12 +31,15 @@ internal sealed class PrimaryInvariantChecker(OrderingProtocol protocol, int ser
     /// <summary>The highest view or epoch that a server has stored so far.</summary>
     public long HighestView { get; private set; }
 
-    public void OnStart(int server) => _startCounts[server] = _startCounts.GetValueOrDefault(server) + 1;
+    public void OnServerStarted(int server) => _startCounts[server] = _startCounts.GetValueOrDefault(server) + 1;
 
     /// <summary>Allows a disk to be lost if the remaining ones include a server of every quorum.</summary>
     public bool TryLoseDisk(int server)
     {
-        if (_storedStates.Keys.Count(other => other != server) < NodeSettings.GetMinOverlapSize(serverCount))
+        if (
+            _storedStates.Keys.Count(other => other != server)
+            < NodeSettings.GetMinSizeToOverlapEveryQuorum(serverCount)
+        )
         {
             return false;
         }
@@ -48,7 +51,7 @@ internal sealed class PrimaryInvariantChecker(OrderingProtocol protocol, int ser
 
     public void OnStep(int server, Effects<Message> effects)
     {
-        if (ServerState.Decode(effects.Records) is { } state)
+        if (ServerState.Decode(effects.RecordsToPersist) is { } state)
         {
             _storedStates[server] = state;
             HighestView = Math.Max(HighestView, state.View);
@@ -56,38 +59,38 @@ internal sealed class PrimaryInvariantChecker(OrderingProtocol protocol, int ser
         }
 
         CheckApplyOrder(server, effects.ConsoleLines);
-        foreach (var (_, message) in effects.Messages)
+        foreach (var (_, message) in effects.OutgoingMessages)
         {
-            if (NumberJumpFilter.GetHighestNumber(message) >= NumberJumpFilter.MaxNumber)
+            if (CounterJumpFilter.GetHighestCounter(message) >= CounterJumpFilter.MaxCounterValue)
             {
                 throw new InvariantViolationException(NoNumberExhaustionInvariant, $"Server {server} sent {message}.");
             }
 
             if (message is IdIssuedResponse issued)
             {
-                CheckStored(issued.Id);
+                CheckIdIsDurable(issued.Id);
             }
             else if (message is UpdateId { IsCommitted: true } update)
             {
-                CheckPrimary(server, update.View);
+                CheckOnePrimaryPerView(server, update.View);
             }
         }
 
         // A primary commits the requests of its own clients without a message. A backup answers in the primary's view.
-        var respondsToClient = effects.Messages.Any(sent => sent.Message is IdIssuedResponse);
+        var respondsToClient = effects.OutgoingMessages.Any(sent => sent.Message is IdIssuedResponse);
         if (protocol == OrderingProtocol.Primary && respondsToClient && _storedStates.TryGetValue(server, out var disk))
         {
             if ((disk.View - 1) % serverCount == server - 1)
             {
-                CheckPrimary(server, disk.View);
+                CheckOnePrimaryPerView(server, disk.View);
             }
         }
     }
 
     public void OnIdReceived(long id, long highestIdBeforeRequest)
     {
-        Require(_receivedIds.Add(id), UniqueIdsInvariant, $"Two clients received ID {id}.");
-        Require(
+        CheckInvariant(_receivedIds.Add(id), UniqueIdsInvariant, $"Two clients received ID {id}.");
+        CheckInvariant(
             id > highestIdBeforeRequest,
             RealTimeOrderInvariant,
             $"A request got ID {id}, although it was sent after a client had received ID {highestIdBeforeRequest}."
@@ -96,7 +99,7 @@ internal sealed class PrimaryInvariantChecker(OrderingProtocol protocol, int ser
     }
 
     public void CheckProgress(int responseCount, int expectedCount) =>
-        Require(
+        CheckInvariant(
             responseCount == expectedCount,
             ProgressInvariant,
             $"After the faults, only {responseCount} of {expectedCount} requests got IDs."
@@ -108,19 +111,19 @@ internal sealed class PrimaryInvariantChecker(OrderingProtocol protocol, int ser
             .Range(1, serverCount)
             .Select(server => _storedStates.GetValueOrDefault(server)?.LastId ?? 0);
         var text = string.Join(", ", values);
-        Require(
+        CheckInvariant(
             values.Min() >= HighestId,
             DurabilityInvariant,
             $"ID {HighestId} was issued, but the servers end with {text}."
         );
-        Require(
+        CheckInvariant(
             values.Min() == values.Max(),
             TotalOrderInvariant,
             $"The servers end with the different values {text}."
         );
     }
 
-    private static void Require(bool condition, string invariant, string details)
+    private static void CheckInvariant(bool condition, string invariant, string details)
     {
         if (!condition)
         {
@@ -145,12 +148,20 @@ internal sealed class PrimaryInvariantChecker(OrderingProtocol protocol, int ser
             {
                 var id = long.Parse(number);
                 var previous = _lastAppliedIds.GetValueOrDefault(server);
-                Require(id > previous, TotalOrderInvariant, $"Server {server} applied ID {id} after ID {previous}.");
+                CheckInvariant(
+                    id > previous,
+                    TotalOrderInvariant,
+                    $"Server {server} applied ID {id} after ID {previous}."
+                );
                 _lastAppliedIds[server] = id;
                 if (request is not null && !_deliveredRequests.TryAdd(id, request))
                 {
                     var other = _deliveredRequests[id];
-                    Require(other == request, TotalOrderInvariant, $"ID {id} was given to both {other} and {request}.");
+                    CheckInvariant(
+                        other == request,
+                        TotalOrderInvariant,
+                        $"ID {id} was given to both {other} and {request}."
+                    );
                 }
 
                 request = null;
@@ -158,22 +169,22 @@ internal sealed class PrimaryInvariantChecker(OrderingProtocol protocol, int ser
         }
     }
 
-    private void CheckStored(long id)
+    private void CheckIdIsDurable(long id)
     {
         var copies = _highestStoredIds.Values.Count(stored => stored >= id);
         var required = protocol == OrderingProtocol.Primary ? NodeSettings.GetQuorumSize(serverCount) : serverCount;
-        Require(
+        CheckInvariant(
             copies >= required,
             DurabilityInvariant,
             $"ID {id} was issued when {copies} of {serverCount} servers had stored it."
         );
     }
 
-    private void CheckPrimary(int server, long view)
+    private void CheckOnePrimaryPerView(int server, long view)
     {
         var primary = (Server: server, Start: _startCounts[server]);
         _primaryByView.TryAdd(view, primary);
-        Require(
+        CheckInvariant(
             _primaryByView[view] == primary,
             OnePrimaryPerViewInvariant,
             $"The processes (server, start) {_primaryByView[view]} and {primary} both committed in view {view}."

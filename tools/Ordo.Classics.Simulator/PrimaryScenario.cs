@@ -11,13 +11,13 @@ namespace Ordo.Classics.Simulator;
 /// </remarks>
 internal sealed class PrimaryScenario
 {
-    private const double ForgeryProbability = 0.3;
-    private const int ForgeriesPerRun = 12;
+    private const double MessageForgeryProbability = 0.3;
+    private const int ForgedMessagesPerRun = 12;
 
     private static readonly int[] ClusterSizes = [1, 2, 3, 3, 3, 3, 4, 5, 5];
     private static readonly TimeSpan FaultDuration = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan RecoveryDuration = TimeSpan.FromSeconds(7);
-    private static readonly TimeSpan RequestDuration = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RequestPhaseDuration = TimeSpan.FromSeconds(1);
 
     private readonly SeededRandom _random;
     private readonly OrderingProtocol _protocol;
@@ -55,15 +55,15 @@ internal sealed class PrimaryScenario
             var incarnation = _random.NextInRange(0, 1L << 40);
             var settings = new NodeSettings(number, _servers.Length, NodeSettings.DefaultFailureTimeout, incarnation);
             var state = ServerState.Decode(records);
-            _checker.OnStart(number);
+            _checker.OnServerStarted(number);
             return injectBug?.Invoke(settings, state) ?? NodeFactory.Create(protocol, settings, state);
         }
     }
 
-    public static void RunPrimary(ulong seed, TextWriter? trace) =>
+    public static void RunPrimaryProtocol(ulong seed, TextWriter? trace) =>
         new PrimaryScenario(seed, OrderingProtocol.Primary, trace).Run();
 
-    public static void RunMulticast(ulong seed, TextWriter? trace) =>
+    public static void RunMulticastProtocol(ulong seed, TextWriter? trace) =>
         new PrimaryScenario(seed, OrderingProtocol.Multicast, trace).Run();
 
     public void Run()
@@ -78,9 +78,9 @@ internal sealed class PrimaryScenario
             }
         }
 
-        if (_servers.Length > 1 && _random.NextBool(ForgeryProbability))
+        if (_servers.Length > 1 && _random.NextBool(MessageForgeryProbability))
         {
-            for (var count = 0; count < ForgeriesPerRun; count++)
+            for (var count = 0; count < ForgedMessagesPerRun; count++)
             {
                 _cluster.ScheduleAfter(_random.NextInRange(TimeSpan.Zero, FaultDuration), ForgeMessage);
             }
@@ -88,7 +88,7 @@ internal sealed class PrimaryScenario
 
         _cluster.RunWithFaults(FaultDuration);
         _cluster.RunWithoutFaults(RecoveryDuration);
-        var ids = RequestFromAll(requestsPerServer: 1);
+        var ids = RequestIdsFromAllServers(requestsPerServer: 1);
         _checker.CheckProgress(responseCount: ids.Count, expectedCount: _servers.Length);
         _checker.CheckFinalValues();
     }
@@ -97,13 +97,13 @@ internal sealed class PrimaryScenario
     public (IReadOnlyList<long> Ids, int Requests) RunWithoutFaults(int requestsPerServer)
     {
         _cluster.RunWithoutFaults(TimeSpan.Zero);
-        var ids = RequestFromAll(requestsPerServer);
+        var ids = RequestIdsFromAllServers(requestsPerServer);
         _cluster.RunWithoutFaults(RecoveryDuration);
         _checker.CheckFinalValues();
         return (ids, requestsPerServer * _servers.Length);
     }
 
-    private List<long> RequestFromAll(int requestsPerServer)
+    private List<long> RequestIdsFromAllServers(int requestsPerServer)
     {
         List<long> ids = [];
         foreach (var server in _servers.SelectMany(server => Enumerable.Repeat(server, requestsPerServer)))
@@ -111,7 +111,7 @@ internal sealed class PrimaryScenario
             SendRequest(server, ids);
         }
 
-        _cluster.RunWithoutFaults(RequestDuration);
+        _cluster.RunWithoutFaults(RequestPhaseDuration);
         return ids;
     }
 
@@ -131,7 +131,9 @@ internal sealed class PrimaryScenario
     /// <summary>Forges a message that raises numbers. Forged commits and acknowledgments are not tolerated.</summary>
     private void ForgeMessage()
     {
-        var number = _random.NextBool(0.3) ? NumberJumpFilter.MaxNumber : _checker.HighestId + NumberJumpFilter.MaxJump;
+        var number = _random.NextBool(0.3)
+            ? CounterJumpFilter.MaxCounterValue
+            : _checker.HighestId + CounterJumpFilter.MaxJump;
         var (view, id) = _random.NextBool(0.3) ? (number, 0L) : (_checker.HighestView + 1, number);
         var sender = (int)((view - 1) % _servers.Length) + 1;
         var receivers = _servers.Where(server => server != sender).ToList();

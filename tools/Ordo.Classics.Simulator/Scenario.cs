@@ -11,8 +11,8 @@ internal sealed record Scenario(string Name, Action<ulong, TextWriter?> Run)
     public static IReadOnlyList<Scenario> All { get; } =
     [
         new("sequencer", SequencerScenario.Run),
-        new("primary", PrimaryScenario.RunPrimary),
-        new("multicast", PrimaryScenario.RunMulticast),
+        new("primary", PrimaryScenario.RunPrimaryProtocol),
+        new("multicast", PrimaryScenario.RunMulticastProtocol),
         new("files", FilesScenario.Run),
     ];
 }

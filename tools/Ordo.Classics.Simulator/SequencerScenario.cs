@@ -28,7 +28,7 @@ internal sealed class SequencerScenario
 
     private readonly SeededRandom _random;
     private readonly SimulatedCluster<SequencerMessage> _cluster;
-    private readonly Func<int, INode<SequencerMessage>, INode<SequencerMessage>> _decorate;
+    private readonly Func<int, INode<SequencerMessage>, INode<SequencerMessage>> _decorateNode;
     private readonly int[] _servers;
     private readonly int? _legacyServer;
 
@@ -45,7 +45,7 @@ internal sealed class SequencerScenario
     )
     {
         _random = new SeededRandom(seed);
-        _decorate = decorate;
+        _decorateNode = decorate;
         _servers = [.. Enumerable.Range(1, 1 + _random.Next(5))];
         _legacyServer = _random.NextBool(0.5) ? _servers[^1] : null;
         _lastDeliveredIds = _servers.ToDictionary(server => server, _ => 0L);
@@ -78,7 +78,7 @@ internal sealed class SequencerScenario
         Func<int, INode<SequencerMessage>, INode<SequencerMessage>> decorate
     ) => new SequencerScenario(seed, trace, decorate).Run();
 
-    private static void Check(bool condition, string invariant, Func<string> details)
+    private static void CheckInvariant(bool condition, string invariant, Func<string> details)
     {
         if (!condition)
         {
@@ -96,7 +96,7 @@ internal sealed class SequencerScenario
         _cluster.RunWithoutFaults(RecoveryDuration);
         foreach (var (server, delivered) in _lastDeliveredIds)
         {
-            Check(delivered >= _lastResponseId, ProgressInvariant, () =>
+            CheckInvariant(delivered >= _lastResponseId, ProgressInvariant, () =>
                 $"Server {server} has delivered {delivered} of {_lastResponseId} IDs, long after the last fault."
             );
         }
@@ -109,7 +109,7 @@ internal sealed class SequencerScenario
         }
 
         _cluster.RunWithoutFaults(SequencerNode.AcknowledgmentTimeout / 2);
-        Check(responses == MaxBurstSize, ProgressInvariant, () =>
+        CheckInvariant(responses == MaxBurstSize, ProgressInvariant, () =>
             $"Only {responses} of {MaxBurstSize} final requests were answered."
         );
     }
@@ -136,7 +136,7 @@ internal sealed class SequencerScenario
         if (number == SequencerNodeNumber)
         {
             var window = _random.NextBool(0.2) ? 2 : ServerProgress.MaxInFlight;
-            return _decorate(number, new SequencerNode(_servers, records, window));
+            return _decorateNode(number, new SequencerNode(_servers, records, window));
         }
 
         if (number == _legacyServer)
@@ -145,11 +145,11 @@ internal sealed class SequencerScenario
             return new FakeLegacyServer();
         }
 
-        var server = new ServerNode(records);
-        Check(server.LastDeliveredId >= _lastDeliveredIds[number], DurabilityInvariant, () =>
+        var server = new DeliveryServerNode(records);
+        CheckInvariant(server.LastDeliveredId >= _lastDeliveredIds[number], DurabilityInvariant, () =>
             $"Server {number} acknowledged {_lastDeliveredIds[number]}, but restarted at {server.LastDeliveredId}."
         );
-        return _decorate(number, server);
+        return _decorateNode(number, server);
     }
 
     private bool TryLoseDisk(int number)
@@ -165,7 +165,7 @@ internal sealed class SequencerScenario
 
     private void ObserveStep(int number, Effects<SequencerMessage> effects)
     {
-        foreach (var (_, message) in effects.Messages)
+        foreach (var (_, message) in effects.OutgoingMessages)
         {
             if (message.Kind == SequencerMessageKind.Response)
             {
@@ -180,11 +180,13 @@ internal sealed class SequencerScenario
 
     private void ObserveResponse(long id)
     {
-        Check(id > _lastResponseId, UniqueIdsInvariant, () => $"ID {id} was returned after ID {_lastResponseId}.");
+        CheckInvariant(id > _lastResponseId, UniqueIdsInvariant, () =>
+            $"ID {id} was returned after ID {_lastResponseId}."
+        );
         _lastResponseId = id;
         if (_phase == Phase.Healthy)
         {
-            Check(_lastDeliveredIds.Values.Min() >= id, DeliveryBeforeResponseInvariant, () =>
+            CheckInvariant(_lastDeliveredIds.Values.Min() >= id, DeliveryBeforeResponseInvariant, () =>
                 $"ID {id} was returned when the servers had delivered {string.Join(", ", _lastDeliveredIds.Values)}."
             );
         }
@@ -193,7 +195,7 @@ internal sealed class SequencerScenario
     private void ObserveAcknowledgment(int server, long id)
     {
         // A legacy server acknowledges several IDs in one message.
-        Check(id <= _lastDeliveredIds[server] + 1 || server == _legacyServer, DeliveryOrderInvariant, () =>
+        CheckInvariant(id <= _lastDeliveredIds[server] + 1 || server == _legacyServer, DeliveryOrderInvariant, () =>
             $"Server {server} delivered {id} after {_lastDeliveredIds[server]}."
         );
         _lastDeliveredIds[server] = Math.Max(_lastDeliveredIds[server], id);
@@ -205,14 +207,14 @@ internal sealed class SequencerScenario
     /// </summary>
     private sealed class FakeLegacyServer : INode<SequencerMessage>
     {
-        private readonly HashSet<long> _received = [];
+        private readonly HashSet<long> _receivedIds = [];
         private long _lastDeliveredId;
 
         public Instant NextTickAt => Instant.DistantFuture;
 
         public void Receive(Address from, SequencerMessage message, Instant now, Effects<SequencerMessage> effects)
         {
-            _received.Add(message.Id);
+            _receivedIds.Add(message.Id);
             if (message.Id <= _lastDeliveredId)
             {
                 effects.Send(from, SequencerMessage.Acknowledgment(message.Id));
@@ -223,7 +225,7 @@ internal sealed class SequencerScenario
             }
             else
             {
-                while (_received.Contains(_lastDeliveredId + 1))
+                while (_receivedIds.Contains(_lastDeliveredId + 1))
                 {
                     _lastDeliveredId++;
                 }

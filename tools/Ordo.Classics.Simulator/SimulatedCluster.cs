@@ -36,7 +36,7 @@ internal sealed class SimulatedCluster<TMessage>(
 )
 {
     private const int MaxEvents = 5_000_000;
-    private const double LossProbability = 0.005;
+    private const double MessageLossProbability = 0.005;
     private const double LongDelayProbability = 0.02;
     private const double CrashDuringStepProbability = 0.002;
 
@@ -72,11 +72,11 @@ internal sealed class SimulatedCluster<TMessage>(
         _faultsEnabled = true;
         foreach (var number in nodeNumbers)
         {
-            ScheduleAfter(RandomMilliseconds(0, 500), () => Start(number));
+            ScheduleAfter(RandomMilliseconds(0, 500), () => StartNode(number));
         }
 
         ScheduleAfter(RandomMilliseconds(0, 1000), InjectFault);
-        Run(duration);
+        RunFor(duration);
     }
 
     /// <summary>Ends all partitions, starts all nodes and runs without new faults. Progress can be checked afterward.</summary>
@@ -87,10 +87,10 @@ internal sealed class SimulatedCluster<TMessage>(
         _blockedLinks.Clear();
         foreach (var number in nodeNumbers)
         {
-            Start(number);
+            StartNode(number);
         }
 
-        Run(duration);
+        RunFor(duration);
     }
 
     public void ScheduleAfter(TimeSpan delay, Action action) => ScheduleAt(Now + delay, action);
@@ -120,20 +120,20 @@ internal sealed class SimulatedCluster<TMessage>(
     }
 
     /// <summary>Crashes a node now, and starts it again after the downtime.</summary>
-    public void Restart(int number, TimeSpan downtime, bool losesDisk)
+    public void RestartNode(int number, TimeSpan downtime, bool losesDisk)
     {
-        Kill(number);
+        KillNode(number);
         if (losesDisk)
         {
             trace?.WriteLine($"{Now} {number} loses its disk");
-            _hosts[number].Records.Clear();
+            _hosts[number].PersistedRecords.Clear();
         }
 
-        ScheduleAfter(downtime, () => Start(number));
+        ScheduleAfter(downtime, () => StartNode(number));
     }
 
     /// <summary>Lets time pass.</summary>
-    public void Run(TimeSpan duration)
+    public void RunFor(TimeSpan duration)
     {
         var end = Now + duration;
         while (_events.TryPeek(out var action, out var due) && due.Microseconds <= end.Microseconds)
@@ -162,10 +162,10 @@ internal sealed class SimulatedCluster<TMessage>(
         switch (random.Next(10))
         {
             case < 3:
-                Crash(number);
+                CrashNode(number);
                 break;
             case 3:
-                nodeNumbers.Where(_ => random.NextBool(0.7)).ToList().ForEach(Crash);
+                nodeNumbers.Where(_ => random.NextBool(0.7)).ToList().ForEach(CrashNode);
                 break;
             case 4:
                 _hosts[number].PausedUntil = Instant.Max(
@@ -203,7 +203,7 @@ internal sealed class SimulatedCluster<TMessage>(
         trace?.WriteLine($"{Now} partition blocks {string.Join(' ', _blockedLinks)}");
     }
 
-    private void Start(int number)
+    private void StartNode(int number)
     {
         var host = _hosts[number];
         if (host.Node is not null)
@@ -214,30 +214,30 @@ internal sealed class SimulatedCluster<TMessage>(
         if (_faultsEnabled && random.NextBool(0.1) && CanLoseDisk(number))
         {
             trace?.WriteLine($"{Now} {number} loses its disk");
-            host.Records.Clear();
+            host.PersistedRecords.Clear();
         }
 
         trace?.WriteLine($"{Now} {number} starts");
-        var node = createNode(number, [.. host.Records]);
+        var node = createNode(number, [.. host.PersistedRecords]);
         (host.Node, host.PausedUntil, host.TimerDueAt) = (node, Now, Instant.DistantFuture);
-        Step(number, effects => node.Start(Now, effects));
+        StepNode(number, effects => node.Start(Now, effects));
     }
 
-    private void Crash(int number)
+    private void CrashNode(int number)
     {
         if (_hosts[number].Node is null)
         {
             return;
         }
 
-        Kill(number);
+        KillNode(number);
         ScheduleAfter(random.NextBool(0.5) ? RandomMilliseconds(1, 200) : RandomMilliseconds(200, 4000), () =>
-            Start(number)
+            StartNode(number)
         );
     }
 
     /// <summary>A killed process closes its connections. After a power failure, no peer notices at first.</summary>
-    private void Kill(int number)
+    private void KillNode(int number)
     {
         var isSilent = random.NextBool(0.3);
         trace?.WriteLine($"{Now} {number} {(isSilent ? "loses power" : "crashes")}");
@@ -252,39 +252,40 @@ internal sealed class SimulatedCluster<TMessage>(
     }
 
     /// <summary>Gives a node one input and carries out its effects. It may crash before or after the flush.</summary>
-    private void Step(int number, Action<Effects<TMessage>> input)
+    private void StepNode(int number, Action<Effects<TMessage>> input)
     {
         var host = _hosts[number];
         var effects = new Effects<TMessage>();
         input(effects);
-        var crashes = _faultsEnabled && effects.Records.Count > 0 && random.NextBool(CrashDuringStepProbability);
+        var crashes =
+            _faultsEnabled && effects.RecordsToPersist.Count > 0 && random.NextBool(CrashDuringStepProbability);
         if (crashes && random.NextBool(0.5))
         {
-            Crash(number);
+            CrashNode(number);
             return;
         }
 
         if (effects.ReplacesRecords)
         {
-            host.Records.Clear();
+            host.PersistedRecords.Clear();
         }
 
-        host.Records.AddRange(effects.Records);
+        host.PersistedRecords.AddRange(effects.RecordsToPersist);
         foreach (var line in effects.ConsoleLines)
         {
             trace?.WriteLine($"{Now} {number} prints: {line}");
         }
 
         OnStep?.Invoke(number, effects);
-        var sentCount = crashes ? random.Next(effects.Messages.Count + 1) : effects.Messages.Count;
-        foreach (var (to, message) in effects.Messages.Take(sentCount))
+        var sentCount = crashes ? random.Next(effects.OutgoingMessages.Count + 1) : effects.OutgoingMessages.Count;
+        foreach (var (to, message) in effects.OutgoingMessages.Take(sentCount))
         {
             Send(number, to, message);
         }
 
         if (crashes)
         {
-            Crash(number);
+            CrashNode(number);
         }
         else
         {
@@ -332,7 +333,8 @@ internal sealed class SimulatedCluster<TMessage>(
 
         var receiver = (int)to.Number;
         var connection = GetConnection(from, receiver);
-        var isLost = _blockedLinks.Contains((from, receiver)) || (_faultsEnabled && random.NextBool(LossProbability));
+        var isLost =
+            _blockedLinks.Contains((from, receiver)) || (_faultsEnabled && random.NextBool(MessageLossProbability));
         if (receiver != from && isLost)
         {
             trace?.WriteLine($"{Now} {receiver} <- {from} is lost: {message}");
@@ -396,7 +398,7 @@ internal sealed class SimulatedCluster<TMessage>(
             ScheduleAt(detectedAt, () =>
             {
                 var node = _hosts[number].Node;
-                Enqueue(number, node, effects =>
+                EnqueueInput(number, node, effects =>
                 {
                     trace?.WriteLine($"{Now} {number} is disconnected from {peer}");
                     node!.OnDisconnected(Address.ForNode(peer), Now, effects);
@@ -407,13 +409,13 @@ internal sealed class SimulatedCluster<TMessage>(
 
     /// <summary>Schedules an input for one process. It is dropped if that process has ended by then.</summary>
     private void ScheduleInput(int number, INode<TMessage>? node, Instant dueAt, Action<Effects<TMessage>> input) =>
-        ScheduleAt(dueAt, () => Enqueue(number, node, input));
+        ScheduleAt(dueAt, () => EnqueueInput(number, node, input));
 
     /// <summary>Hands an input to a process. A paused process gets its inputs later, in the same order.</summary>
-    private void Enqueue(int number, INode<TMessage>? node, Action<Effects<TMessage>> input)
+    private void EnqueueInput(int number, INode<TMessage>? node, Action<Effects<TMessage>> input)
     {
         var host = _hosts[number];
-        host.Inputs.Enqueue((node, input));
+        host.PendingInputs.Enqueue((node, input));
         Drain();
 
         void Drain()
@@ -424,11 +426,11 @@ internal sealed class SimulatedCluster<TMessage>(
                 return;
             }
 
-            while (host.Inputs.TryDequeue(out var next))
+            while (host.PendingInputs.TryDequeue(out var next))
             {
                 if (next.Node is not null && next.Node == host.Node)
                 {
-                    Step(number, next.Input);
+                    StepNode(number, next.Input);
                 }
             }
         }
@@ -456,8 +458,8 @@ internal sealed class SimulatedCluster<TMessage>(
     /// <summary>A machine with its disk, and the process that runs on it.</summary>
     private sealed class SimulatedHost
     {
-        public List<byte[]> Records { get; } = [];
-        public Queue<(INode<TMessage>? Node, Action<Effects<TMessage>> Input)> Inputs { get; } = [];
+        public List<byte[]> PersistedRecords { get; } = [];
+        public Queue<(INode<TMessage>? Node, Action<Effects<TMessage>> Input)> PendingInputs { get; } = [];
         public INode<TMessage>? Node { get; set; }
         public Instant PausedUntil { get; set; }
         public Instant TimerDueAt { get; set; }
@@ -466,23 +468,25 @@ internal sealed class SimulatedCluster<TMessage>(
     /// <summary>The TCP connection between two nodes. Only <see cref="ChannelKind.Fifo"/> changes it.</summary>
     private sealed class Connection(int low, int high)
     {
-        private (INode<TMessage>?, INode<TMessage>?)? _processes;
-        private Instant _lastArrivalAtLow;
-        private Instant _lastArrivalAtHigh;
+        private (INode<TMessage>?, INode<TMessage>?)? _connectedProcesses;
+        private Instant _lastArrivalAtLowerNode;
+        private Instant _lastArrivalAtHigherNode;
 
         /// <summary>When the nodes learn of the last break. No new connection exists before that.</summary>
         public Instant BrokenUntil { get; private set; }
 
         public bool BelongsToEarlierProcess(SimulatedCluster<TMessage> cluster) =>
-            low != high && _processes is { } processes && processes != (cluster.GetNode(low), cluster.GetNode(high));
+            low != high
+            && _connectedProcesses is { } processes
+            && processes != (cluster.GetNode(low), cluster.GetNode(high));
 
         public void Open(SimulatedCluster<TMessage> cluster) =>
-            _processes = (cluster.GetNode(low), cluster.GetNode(high));
+            _connectedProcesses = (cluster.GetNode(low), cluster.GetNode(high));
 
         /// <summary>Delays a message so that it does not overtake an earlier one.</summary>
         public Instant ReserveArrivalTime(int receiver, Instant earliest)
         {
-            ref var last = ref receiver == low ? ref _lastArrivalAtLow : ref _lastArrivalAtHigh;
+            ref var last = ref receiver == low ? ref _lastArrivalAtLowerNode : ref _lastArrivalAtHigherNode;
             last = Instant.Max(last, earliest);
             return last;
         }
@@ -490,9 +494,9 @@ internal sealed class SimulatedCluster<TMessage>(
         /// <summary>Returns when the nodes learn of the break.</summary>
         public Instant Close(Instant earliest)
         {
-            _processes = null;
+            _connectedProcesses = null;
             BrokenUntil = Instant.Max(ReserveArrivalTime(low, earliest), ReserveArrivalTime(high, earliest));
-            _lastArrivalAtLow = _lastArrivalAtHigh = BrokenUntil;
+            _lastArrivalAtLowerNode = _lastArrivalAtHigherNode = BrokenUntil;
             return BrokenUntil;
         }
     }

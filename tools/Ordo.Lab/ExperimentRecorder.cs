@@ -27,12 +27,12 @@ internal sealed class ExperimentRecorder
         Experiment = experiment;
         var observer = experiment.World.Observer;
         observer.MessageSent = (link, message, arrivesAt) =>
-            _messages.Add((link, GetMessageKind(message), experiment.World.Events.Now, arrivesAt));
+            _messages.Add((link, GetMessageKind(message), experiment.World.EventQueue.Now, arrivesAt));
         observer.CommandCompleted = (attempt, outcome, result) =>
         {
             if (FormatResponse(attempt.Command, outcome, result) is { } text)
             {
-                _responses.Add((attempt.Target.Id, text, experiment.World.Events.Now));
+                _responses.Add((attempt.TargetHost.MemberId, text, experiment.World.EventQueue.Now));
             }
         };
     }
@@ -57,17 +57,17 @@ internal sealed class ExperimentRecorder
         json.WriteStartArray("frames");
         do
         {
-            var next = world.Events.Now + FrameInterval;
+            var next = world.EventQueue.Now + FrameInterval;
             Experiment.RunUntil(next < until ? next : until);
             WriteFrame(json);
-        } while (world.Events.Now < until && Experiment.Violation is null);
+        } while (world.EventQueue.Now < until && Experiment.Violation is null);
         json.WriteEndArray();
         WriteMessages(json);
         WriteResponses(json);
         if (Experiment.Violation is { } violation)
         {
             json.WriteStartObject("violation");
-            json.WriteString("checker", violation.Checker);
+            json.WriteString("checker", violation.CheckerName);
             json.WriteString("message", violation.Message);
             json.WriteEndObject();
         }
@@ -81,7 +81,7 @@ internal sealed class ExperimentRecorder
     {
         var world = Experiment.World;
         json.WriteStartObject();
-        json.WriteNumber("at", world.Events.Now.Microseconds);
+        json.WriteNumber("at", world.EventQueue.Now.Microseconds);
         json.WriteStartArray("members");
         OrdoState? newest = null;
         foreach (var host in world.Hosts)
@@ -91,7 +91,7 @@ internal sealed class ExperimentRecorder
                 member is not null && (newest is null || member.State.Position > newest.Position)
                     ? member.State
                     : newest;
-            WriteMember(json, host, member);
+            WriteMemberState(json, host, member);
         }
 
         json.WriteEndArray();
@@ -108,7 +108,7 @@ internal sealed class ExperimentRecorder
         json.WriteEndObject();
     }
 
-    private static void WriteMember(Utf8JsonWriter json, SimulatedHost host, Member? member)
+    private static void WriteMemberState(Utf8JsonWriter json, SimulatedHost host, Member? member)
     {
         json.WriteStartObject();
         json.WriteString(
@@ -123,11 +123,11 @@ internal sealed class ExperimentRecorder
             host.IsDiskHung ? "hangs"
                 : host.DiskLatencyFactor > 1 ? "slow"
                 : host.Disk.CapacityBytes < long.MaxValue ? "full"
-                : host.LyingDiskDurableState is not null ? "lies"
+                : host.DurableStateWhileFlushesIgnored is not null ? "lies"
                 : host.HasSwappedDirectory ? "lied"
                 : ""
         );
-        json.WriteBoolean("clock", host.Clock.WallOffsetMs == 0);
+        json.WriteBoolean("clock", host.Clock.WallClockOffsetMs == 0);
         if (member is not null)
         {
             json.WriteNumber("term", member.Raft.Term.Value);

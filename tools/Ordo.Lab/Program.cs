@@ -42,7 +42,7 @@ internal static partial class Program
     internal static void Inject(string spec)
     {
         _recorder!.Experiment.ScheduleFaults([]);
-        _recorder.Experiment.Inject(spec);
+        _recorder.Experiment.InjectFault(spec);
     }
 
     /// <summary>Goes to an instant that was seen before, from one before it.</summary>

@@ -10,10 +10,10 @@ internal sealed class SimulationRun
         Seed = seed;
         Violation = violation;
         Counters = world.Counters;
-        FaultCounts = world.Faults.CountsByKind;
-        SimulatedTime = world.Events.Now - default(Instant);
-        EventCount = world.Events.ExecutedCount;
-        ProfileSummary = $"{world.Profile.MemberCount} members, {world.Profile.Theme.Name}";
+        FaultCounts = world.FaultScheduler.CountsByKind;
+        SimulatedTime = world.EventQueue.Now - default(Instant);
+        EventCount = world.EventQueue.ExecutedCount;
+        ProfileSummary = $"{world.Profile.MemberCount} members, {world.Profile.FaultTheme.Name}";
     }
 
     public ulong Seed { get; }
@@ -44,7 +44,7 @@ internal sealed class SimulationRun
     public static SimulationRun Run(ulong seed, string? theme = null, TextWriter? trace = null)
     {
         var world = new SimulationWorld(seed, theme, trace);
-        var violation = InvariantViolationException.Capture(world.Run) ?? CheckMinimumCoverage(world);
+        var violation = InvariantViolationException.RunAndCatch(world.Run) ?? CheckMinimumCoverage(world);
         if (violation is not null)
         {
             trace?.WriteLine(violation);
@@ -56,19 +56,19 @@ internal sealed class SimulationRun
     /// <summary>What PROMISES ask of each seed; a run that does less shows nothing.</summary>
     private static InvariantViolationException? CheckMinimumCoverage(SimulationWorld world)
     {
-        var faults = world.Faults.CountsByKind;
+        var faults = world.FaultScheduler.CountsByKind;
         var isSufficient =
-            world.Events.Now >= new Instant(60_000_000)
-            && world.Counters.Operations >= SimulationWorld.MinOperations
+            world.EventQueue.Now >= new Instant(60_000_000)
+            && world.Counters.ClientOperations >= SimulationWorld.MinClientOperations
             && faults.Values.Sum() >= 8
             && faults.Count >= 4
             && faults.Keys.Any(name => name is "leader killed" or "leader power loss" or "new leaders crash")
-            && world.Counters.ProcessStarts > world.Members.Count;
+            && world.Counters.ProcessStarts > world.MemberIds.Count;
         return isSufficient
             ? null
             : new InvariantViolationException(
                 "MinimumCoverage",
-                $"{world.Counters.Operations} operations, {faults.Values.Sum()} faults of {faults.Count} kinds"
+                $"{world.Counters.ClientOperations} operations, {faults.Values.Sum()} faults of {faults.Count} kinds"
             );
     }
 }

@@ -77,14 +77,14 @@ internal static class BenchCommand
 
                 if (part is null or "networks")
                 {
-                    var cells = bench.MeasureNetworks(
+                    var cells = bench.MeasureSimulatedNetworks(
                         (parseResult.GetValue(networkFileSize) ?? 20) * (long)Million,
                         parseResult.GetValue(timeLimit) ?? TimeSpan.FromSeconds(20),
                         parseResult.GetValue(peer)
                     );
                     if (parseResult.GetValue(chart) is { } chartPath)
                     {
-                        File.WriteAllText(chartPath, ThroughputChart.Draw(cells));
+                        File.WriteAllText(chartPath, ThroughputChart.RenderSvg(cells));
                     }
                 }
 

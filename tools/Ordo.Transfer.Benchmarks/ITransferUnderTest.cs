@@ -13,5 +13,5 @@ internal interface ITransferUnderTest : IDisposable
     /// <param name="to">The server, or a relay before it.</param>
     /// <param name="timeLimit">How long it may take.</param>
     /// <param name="stop">Ends it before; what it returns then means nothing.</param>
-    TransferMeasurement Send(string file, IPEndPoint to, TimeSpan timeLimit, CancellationToken stop);
+    TransferMeasurement MeasureFileTransfer(string file, IPEndPoint to, TimeSpan timeLimit, CancellationToken stop);
 }

@@ -36,7 +36,12 @@ internal sealed class InProcessTransfer : ITransferUnderTest
         (_directory, _isClassic, _key, _datagramSize) = (directory, isClassic, key, datagramSize);
         _port = UdpPort.Open(new IPEndPoint(IPAddress.Loopback, 0));
         var inbox = Inbox.Open(new InboxOptions(directory) { Overwrite = true });
-        var fast = new FastReceiver(_port, inbox, new SilentReporter(), new FastReceiverOptions { Key = key });
+        var fast = new FastReceiver(
+            _port,
+            inbox,
+            new SilentReporter(),
+            new FastReceiverOptions { EncryptionKey = key }
+        );
         _receiver = new FileReceiver(
             _port,
             inbox,
@@ -52,15 +57,20 @@ internal sealed class InProcessTransfer : ITransferUnderTest
     public IPEndPoint ServerEndPoint => _port.LocalEndPoint;
 
     /// <inheritdoc/>
-    public TransferMeasurement Send(string file, IPEndPoint to, TimeSpan timeLimit, CancellationToken stop)
+    public TransferMeasurement MeasureFileTransfer(
+        string file,
+        IPEndPoint to,
+        TimeSpan timeLimit,
+        CancellationToken stop
+    )
     {
         using var port = UdpPort.Open(new IPEndPoint(IPAddress.Loopback, 0));
         using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(stop);
         timeoutSource.CancelAfter(timeLimit);
-        using var wakeRegistration = timeoutSource.Token.Register(port.Wake);
+        using var wakeRegistration = timeoutSource.Token.Register(port.InterruptWait);
         var reporter = new SilentReporter();
         var startedAt = MonotonicClock.Now;
-        var isDone = TrySend(port, file, to, reporter, timeoutSource.Token);
+        var isDone = TrySendFile(port, file, to, reporter, timeoutSource.Token);
         var seconds = (MonotonicClock.Now - startedAt).TotalSeconds;
         var receivedPath = Path.Combine(_directory, Path.GetFileName(file));
         return isDone
@@ -81,7 +91,7 @@ internal sealed class InProcessTransfer : ITransferUnderTest
         _port.Dispose();
     }
 
-    private bool TrySend(UdpPort port, string file, IPEndPoint to, SilentReporter reporter, CancellationToken stop)
+    private bool TrySendFile(UdpPort port, string file, IPEndPoint to, SilentReporter reporter, CancellationToken stop)
     {
         try
         {
@@ -96,10 +106,10 @@ internal sealed class InProcessTransfer : ITransferUnderTest
                     ) == ClassicSenderAction.Done;
             }
 
-            var options = new FastSendOptions(to.ToString()) { Key = _key };
+            var options = new FastSendOptions(to.ToString()) { EncryptionKey = _key };
             if (_datagramSize is { } size)
             {
-                options = options with { DatagramSizes = [size] };
+                options = options with { CandidateDatagramSizes = [size] };
             }
 
             var loop = new FastSendLoop(

@@ -16,8 +16,8 @@ internal static class RawUdpBaseline
     /// <returns>Bytes a second that arrived.</returns>
     public static double MeasureThroughput(int size, bool isBatched)
     {
-        using var sender = Open(isBatched);
-        using var receiver = Open(isBatched);
+        using var sender = OpenPort(isBatched);
+        using var receiver = OpenPort(isBatched);
         var stop = false;
         var to = receiver.LocalEndPoint.ToPeer();
         var senderThread = new Thread(() =>
@@ -52,16 +52,16 @@ internal static class RawUdpBaseline
 
             if (count == 0)
             {
-                receiver.Wait(1_000);
+                receiver.WaitForDatagrams(1_000);
             }
         }
 
         return bytes;
     }
 
-    private static UdpPort Open(bool isBatched)
+    private static UdpPort OpenPort(bool isBatched)
     {
         var endPoint = new IPEndPoint(IPAddress.Loopback, 0);
-        return isBatched ? UdpPort.Open(endPoint) : new PortableUdpPort(UdpPort.Bind(endPoint));
+        return isBatched ? UdpPort.Open(endPoint) : new PortableUdpPort(UdpPort.CreateBoundSocket(endPoint));
     }
 }

@@ -12,7 +12,7 @@ internal sealed class SilentReporter : ISenderReporter, IReceiverReporter
     public long AckedBytes { get; private set; }
 
     /// <inheritdoc/>
-    public void WriteClassicLine(string line) { }
+    public void WriteClassicStatusLine(string line) { }
 
     /// <inheritdoc/>
     public void ReportProgress(string name, long ackedBytes, long size) => AckedBytes = ackedBytes;

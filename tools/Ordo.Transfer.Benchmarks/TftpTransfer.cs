@@ -45,7 +45,12 @@ internal sealed class TftpTransfer : ITransferUnderTest
     public IPEndPoint ServerEndPoint { get; }
 
     /// <inheritdoc/>
-    public TransferMeasurement Send(string file, IPEndPoint to, TimeSpan timeLimit, CancellationToken stop)
+    public TransferMeasurement MeasureFileTransfer(
+        string file,
+        IPEndPoint to,
+        TimeSpan timeLimit,
+        CancellationToken stop
+    )
     {
         var name = Path.GetFileName(file);
         var receivedPath = Path.Combine(_directory, name);

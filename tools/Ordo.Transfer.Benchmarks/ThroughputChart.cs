@@ -11,8 +11,8 @@ internal static class ThroughputChart
     private const int GroupWidth = 58;
     private const int BarWidth = 15;
     private const int Height = 300;
-    private const int MinExponent = 1;
-    private const int MaxExponent = 9;
+    private const int MinAxisExponent = 1;
+    private const int MaxAxisExponent = 9;
 
     private static readonly (string Name, string Color)[] Series =
     [
@@ -22,7 +22,7 @@ internal static class ThroughputChart
     ];
 
     /// <summary>Draws it.</summary>
-    public static string Draw(IReadOnlyList<NetworkResult> results)
+    public static string RenderSvg(IReadOnlyList<NetworkBenchmarkResult> results)
     {
         var width = LeftMargin + (results.Count * GroupWidth) + 20;
         var svg = new StringBuilder();
@@ -67,19 +67,24 @@ internal static class ThroughputChart
             "100 MB/s",
             "1 GB/s",
         ];
-        for (var exponent = MinExponent; exponent <= MaxExponent; exponent++)
+        for (var exponent = MinAxisExponent; exponent <= MaxAxisExponent; exponent++)
         {
             var y = RateToY(Math.Pow(10, exponent));
             svg.AppendLine(
                 CultureInfo.InvariantCulture,
-                $"""<line x1="{LeftMargin}" x2="{width - 10}" y1="{y:0.#}" y2="{y:0.#}" stroke="#ddd"/><text x="{LeftMargin - 6}" y="{y + 4:0.#}" text-anchor="end">{labels[exponent - MinExponent]}</text>"""
+                $"""<line x1="{LeftMargin}" x2="{width - 10}" y1="{y:0.#}" y2="{y:0.#}" stroke="#ddd"/><text x="{LeftMargin - 6}" y="{y + 4:0.#}" text-anchor="end">{labels[exponent - MinAxisExponent]}</text>"""
             );
         }
     }
 
-    private static void DrawGroup(StringBuilder svg, NetworkResult result, int x)
+    private static void DrawGroup(StringBuilder svg, NetworkBenchmarkResult result, int x)
     {
-        TransferMeasurement?[] bars = [result.Fast, result.Classic, result.Tftp];
+        TransferMeasurement?[] bars =
+        [
+            result.FastModeMeasurement,
+            result.ClassicModeMeasurement,
+            result.TftpMeasurement,
+        ];
         for (var i = 0; i < bars.Length; i++)
         {
             if (bars[i] is { Bytes: > 0 } measurement)
@@ -100,5 +105,6 @@ internal static class ThroughputChart
     }
 
     private static double RateToY(double rate) =>
-        TopMargin + (Height * (1 - Math.Clamp((Math.Log10(rate) - MinExponent) / (MaxExponent - MinExponent), 0, 1)));
+        TopMargin
+        + (Height * (1 - Math.Clamp((Math.Log10(rate) - MinAxisExponent) / (MaxAxisExponent - MinAxisExponent), 0, 1)));
 }

@@ -42,14 +42,20 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
     {
         var file = CreateRandomFile("loopback", size);
         var key = new TransferKey(RandomNumberGenerator.GetBytes(32));
-        WriteRow("over the loopback", "datagram", "MB/s", "of raw UDP", "of batched raw UDP");
-        WriteRow("---", "---:", "---:", "---:", "---:");
+        WriteTableRow("over the loopback", "datagram", "MB/s", "of raw UDP", "of batched raw UDP");
+        WriteTableRow("---", "---:", "---:", "---:", "---:");
         foreach (var datagramSize in (int[])[EthernetDatagramSize, 8_952, Udp.UdpPort.MaxDatagramSize])
         {
             var plain = RawUdpBaseline.MeasureThroughput(datagramSize, isBatched: false);
             var batched = RawUdpBaseline.MeasureThroughput(datagramSize, isBatched: true);
-            WriteRow("raw UDP", FormatNumber(datagramSize), FormatMegabytes(plain), "1.00", "");
-            WriteRow("raw UDP, batched", FormatNumber(datagramSize), FormatMegabytes(batched), "", "1.00");
+            WriteTableRow("raw UDP", FormatNumber(datagramSize), FormatMegabytesPerSecond(plain), "1.00", "");
+            WriteTableRow(
+                "raw UDP, batched",
+                FormatNumber(datagramSize),
+                FormatMegabytesPerSecond(batched),
+                "",
+                "1.00"
+            );
             foreach (var (name, secret) in ((string, TransferKey?)[])[("fast", null), ("fast, with a key", key)])
             {
                 using var transfer = new InProcessTransfer(
@@ -58,10 +64,10 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
                     datagramSize: datagramSize
                 );
                 var rate = MeasureBestRate(transfer, file);
-                WriteRow(
+                WriteTableRow(
                     name,
                     FormatNumber(datagramSize),
-                    FormatMegabytes(rate),
+                    FormatMegabytesPerSecond(rate),
                     FormatRatio(rate / plain),
                     FormatRatio(rate / batched)
                 );
@@ -69,10 +75,10 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
         }
 
         using var classic = new InProcessTransfer(CreateFolder("there"), isClassic: true);
-        WriteRow(
+        WriteTableRow(
             "stop-and-wait",
             "1024",
-            FormatMegabytes(MeasureBestRate(classic, CreateRandomFile("small", ClassicFileSize))),
+            FormatMegabytesPerSecond(MeasureBestRate(classic, CreateRandomFile("small", ClassicFileSize))),
             "",
             ""
         );
@@ -84,12 +90,16 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
     /// How long one transfer by the others may take; what has arrived by then tells their rate.
     /// </param>
     /// <param name="includeTftp">Whether the TFTP of the distribution runs, too.</param>
-    public IReadOnlyList<NetworkResult> MeasureNetworks(long size, TimeSpan timeLimit, bool includeTftp)
+    public IReadOnlyList<NetworkBenchmarkResult> MeasureSimulatedNetworks(
+        long size,
+        TimeSpan timeLimit,
+        bool includeTftp
+    )
     {
-        var results = new List<NetworkResult>();
+        var results = new List<NetworkBenchmarkResult>();
         var file = CreateRandomFile("network", size);
         output.WriteLine();
-        WriteRow(
+        WriteTableRow(
             "loss",
             "round trip ms",
             "fast MB/s",
@@ -100,7 +110,7 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
             "complete",
             "fast / tftp"
         );
-        WriteRow("---:", "---:", "---:", "---", "---:", "---", "---:", "---", "---:");
+        WriteTableRow("---:", "---:", "---:", "---", "---:", "---", "---:", "---", "---:");
 
         // Warm-up: the first 50 MB transfers of a process take twice as long, until their code is fully compiled.
         _ = MeasureFastMode(file, CreateRelayOptionsFactory(loss: 0, roundTripMs: 0));
@@ -108,7 +118,7 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
         {
             foreach (var roundTripMs in RoundTripsMs)
             {
-                results.Add(MeasureNetwork(file, timeLimit, includeTftp, loss, roundTripMs));
+                results.Add(MeasureSimulatedNetwork(file, timeLimit, includeTftp, loss, roundTripMs));
             }
         }
 
@@ -134,7 +144,12 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
             .Select(
                 (file, i) =>
                     new Thread(() =>
-                        measurements[i] = transfer.Send(file, relay.LocalEndPoint, TimeSpan.FromSeconds(20), stop)
+                        measurements[i] = transfer.MeasureFileTransfer(
+                            file,
+                            relay.LocalEndPoint,
+                            TimeSpan.FromSeconds(20),
+                            stop
+                        )
                     )
             )
             .ToList();
@@ -154,7 +169,7 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
 
     private static IPEndPoint AnyLoopbackEndPoint => new(IPAddress.Loopback, 0);
 
-    private NetworkResult MeasureNetwork(
+    private NetworkBenchmarkResult MeasureSimulatedNetwork(
         string file,
         TimeSpan timeLimit,
         bool includeTftp,
@@ -173,20 +188,20 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
         TransferMeasurement? tftp = includeTftp
             ? MeasureThroughRelay(createRelayOptions, new TftpTransfer(CreateFolder("tftp")), file, timeLimit)
             : null;
-        WriteRow(
+        WriteTableRow(
             string.Create(CultureInfo.InvariantCulture, $"{loss * 100:0} %"),
             FormatNumber(roundTripMs),
-            FormatMegabytes(fast.BytesPerSecond),
+            FormatMegabytesPerSecond(fast.BytesPerSecond),
             FormatIsComplete(fast),
-            FormatKilobytes(classic.BytesPerSecond),
+            FormatKilobytesPerSecond(classic.BytesPerSecond),
             FormatIsComplete(classic),
-            tftp is { } rateResult ? FormatKilobytes(rateResult.BytesPerSecond) : "",
+            tftp is { } rateResult ? FormatKilobytesPerSecond(rateResult.BytesPerSecond) : "",
             tftp is { } completionResult ? FormatIsComplete(completionResult) : "",
             tftp is { Bytes: > 0 } ratioResult
                 ? string.Create(CultureInfo.InvariantCulture, $"{fast.BytesPerSecond / ratioResult.BytesPerSecond:0}")
                 : ""
         );
-        return new NetworkResult((int)(loss * 100), roundTripMs, fast, classic, tftp);
+        return new NetworkBenchmarkResult((int)(loss * 100), roundTripMs, fast, classic, tftp);
     }
 
     private static Func<IPEndPoint, RelayOptions> CreateRelayOptionsFactory(double loss, int roundTripMs) =>
@@ -227,7 +242,7 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
         using (transfer)
         {
             using var relay = new RelayThread(createRelayOptions(transfer.ServerEndPoint));
-            var measurement = transfer.Send(file, relay.LocalEndPoint, timeLimit, stop);
+            var measurement = transfer.MeasureFileTransfer(file, relay.LocalEndPoint, timeLimit, stop);
             stop.ThrowIfCancellationRequested();
             return measurement;
         }
@@ -238,7 +253,12 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
         var best = 0.0;
         for (var round = 0; round < Rounds; round++)
         {
-            var measurement = transfer.Send(file, transfer.ServerEndPoint, TimeSpan.FromMinutes(5), stop);
+            var measurement = transfer.MeasureFileTransfer(
+                file,
+                transfer.ServerEndPoint,
+                TimeSpan.FromMinutes(5),
+                stop
+            );
             stop.ThrowIfCancellationRequested();
             if (!measurement.IsComplete)
             {
@@ -267,7 +287,7 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
         return path;
     }
 
-    private void WriteRow(params string[] cells)
+    private void WriteTableRow(params string[] cells)
     {
         output.WriteLine($"| {string.Join(" | ", cells)} |");
         output.Flush();
@@ -275,10 +295,11 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
 
     private static string FormatNumber(int number) => number.ToString(CultureInfo.InvariantCulture);
 
-    private static string FormatMegabytes(double rate) =>
+    private static string FormatMegabytesPerSecond(double rate) =>
         (rate / Million).ToString(rate >= 10 * Million ? "0" : "0.00", CultureInfo.InvariantCulture);
 
-    private static string FormatKilobytes(double rate) => (rate / 1000).ToString("0.0", CultureInfo.InvariantCulture);
+    private static string FormatKilobytesPerSecond(double rate) =>
+        (rate / 1000).ToString("0.0", CultureInfo.InvariantCulture);
 
     private static string FormatRatio(double ratio) => ratio.ToString("0.00", CultureInfo.InvariantCulture);
 

@@ -16,7 +16,7 @@ internal static class BenchGrpcCommand
     private static readonly TimeSpan DefaultDuration = TimeSpan.FromSeconds(3);
 
     /// <summary>Long enough for the compiler to have seen what is hot; a short measurement has a short one.</summary>
-    private static readonly TimeSpan MaxWarmUp = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxWarmUpDuration = TimeSpan.FromSeconds(2);
 
     /// <summary>Builds the verb.</summary>
     public static CliCommand Create()
@@ -72,7 +72,7 @@ internal static class BenchGrpcCommand
             var target = server ?? new HostAndPort($"{IPAddress.Loopback}", localServer!.Port);
             var perSecond = await GrpcLoadGenerator.RunAsync(
                 target.ToUri(),
-                duration < MaxWarmUp ? duration : MaxWarmUp,
+                duration < MaxWarmUpDuration ? duration : MaxWarmUpDuration,
                 duration,
                 stop
             );

@@ -77,7 +77,7 @@ internal static class BenchTcpCommand
         catch (SocketException failure) when (failure.SocketErrorCode == SocketError.ConnectionRefused)
         {
             throw new CommandException(
-                $"no server answers at {server}: start one with 'ordo work tcp {server?.Port} --workers {load.Connections}'."
+                $"no server answers at {server}: start one with 'ordo work tcp {server?.Port} --workers {load.ConnectionCount}'."
             );
         }
         catch (Exception failure) when (failure is SocketException or IOException)
@@ -94,12 +94,12 @@ internal static class BenchTcpCommand
                 ? JsonSerializer.Serialize(
                     new
                     {
-                        connections = load.Connections,
+                        connections = load.ConnectionCount,
                         depth = load.PipelineDepth,
                         responsesPerSecond = Math.Round(perSecond),
                     }
                 )
-                : $"tcp: {perSecond:F0} answers/s over {load.Connections} connections, {load.PipelineDepth} numbers at a time"
+                : $"tcp: {perSecond:F0} answers/s over {load.ConnectionCount} connections, {load.PipelineDepth} numbers at a time"
         );
         return 0;
     }

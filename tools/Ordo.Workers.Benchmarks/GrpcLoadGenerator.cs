@@ -15,7 +15,7 @@ internal static class GrpcLoadGenerator
     private const uint NumberStride = 2654435769;
 
     /// <summary>Of so many answers one is compared with its number.</summary>
-    private const int VerifyInterval = 1024;
+    private const int ResponsesPerVerification = 1024;
 
     /// <summary>Asks for a time.</summary>
     /// <param name="server">Who is asked.</param>
@@ -90,7 +90,7 @@ internal static class GrpcLoadGenerator
 
     private static void VerifyResponse(string response, long index)
     {
-        if (index % VerifyInterval != 0)
+        if (index % ResponsesPerVerification != 0)
         {
             return;
         }

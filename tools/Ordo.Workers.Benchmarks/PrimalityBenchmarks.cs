@@ -12,7 +12,7 @@ namespace Ordo.Workers.Benchmarks;
 public class PrimalityBenchmarks
 {
     private const int SampleCount = 1024;
-    private const int LargeSampleCount = 16;
+    private const int SampleCount128Bit = 16;
 
     private ulong[] _random32 = [];
     private ulong[] _primes32 = [];
@@ -32,7 +32,7 @@ public class PrimalityBenchmarks
         _primes128 =
         [
             .. Enumerable
-                .Range(0, LargeSampleCount)
+                .Range(0, SampleCount128Bit)
                 .Select(_ => FindPrimeNear(((BigInteger)random.NextUInt64() << 64) | (BigInteger.One << 127))),
         ];
     }
@@ -49,7 +49,7 @@ public class PrimalityBenchmarks
     [Benchmark(Description = "primes of 64 bit", OperationsPerInvoke = SampleCount)]
     public int Primes64Bit() => CountPrimes(_primes64);
 
-    [Benchmark(Description = "primes of 128 bit (Baillie-PSW)", OperationsPerInvoke = LargeSampleCount)]
+    [Benchmark(Description = "primes of 128 bit (Baillie-PSW)", OperationsPerInvoke = SampleCount128Bit)]
     public int Primes128Bit()
     {
         var primes = 0;

@@ -7,10 +7,10 @@ using Ordo.Workers.Tcp;
 namespace Ordo.Workers.Benchmarks;
 
 /// <summary>Clients that ask as fast as they are answered.</summary>
-/// <param name="Connections">How many clients; 1 to <see cref="MaxConnections"/>.</param>
+/// <param name="ConnectionCount">How many clients; 1 to <see cref="MaxConnections"/>.</param>
 /// <param name="PipelineDepth">How many numbers each sends before it waits; 1 to <see cref="MaxPipelineDepth"/>.</param>
 /// <param name="Duration">How long it is measured.</param>
-internal sealed record TcpLoadGenerator(int Connections, int PipelineDepth, TimeSpan Duration)
+internal sealed record TcpLoadGenerator(int ConnectionCount, int PipelineDepth, TimeSpan Duration)
 {
     /// <summary>Each is a thread here, and one in the server.</summary>
     public const int MaxConnections = PrimeServerOptions.MaxWorkers;
@@ -29,7 +29,7 @@ internal sealed record TcpLoadGenerator(int Connections, int PipelineDepth, Time
     {
         var options = new PrimeServerOptions(new IPEndPoint(IPAddress.Loopback, 0))
         {
-            WorkerCount = Math.Max(Connections, PrimeServerOptions.MinWorkers),
+            WorkerCount = Math.Max(ConnectionCount, PrimeServerOptions.MinWorkers),
         };
         using var server = PrimeServer.Listen(options, static _ => { });
         using var stopServer = CancellationTokenSource.CreateLinkedTokenSource(stop);
@@ -52,10 +52,10 @@ internal sealed record TcpLoadGenerator(int Connections, int PipelineDepth, Time
     public async Task<double> RunAsync(HostAndPort server, CancellationToken stop)
     {
         var batches = new TcpLoadBatches(PipelineDepth);
-        var clients = new List<Socket>(Connections);
+        var clients = new List<Socket>(ConnectionCount);
         try
         {
-            while (clients.Count < Connections)
+            while (clients.Count < ConnectionCount)
             {
                 clients.Add(Connect(server));
             }
@@ -63,7 +63,7 @@ internal sealed record TcpLoadGenerator(int Connections, int PipelineDepth, Time
             using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop);
             using var stopRegistration = stop.Register(() => clients.ForEach(client => client.Dispose()));
             var started = 0L;
-            using var startBarrier = new Barrier(Connections, _ =>
+            using var startBarrier = new Barrier(ConnectionCount, _ =>
             {
                 started = Stopwatch.GetTimestamp();
                 deadline.CancelAfter(Duration);
@@ -103,7 +103,7 @@ internal sealed record TcpLoadGenerator(int Connections, int PipelineDepth, Time
             client.Send(numbers);
             for (var length = 0; length < expected.Length; )
             {
-                var bytesRead = Receive(client, received.AsSpan(length, expected.Length - length));
+                var bytesRead = ReceiveResponses(client, received.AsSpan(length, expected.Length - length));
                 length += bytesRead > 0 ? bytesRead : throw new IOException("the server closed the connection.");
             }
 
@@ -115,7 +115,7 @@ internal sealed record TcpLoadGenerator(int Connections, int PipelineDepth, Time
         return responseCount;
     }
 
-    private static int Receive(Socket client, Span<byte> buffer)
+    private static int ReceiveResponses(Socket client, Span<byte> buffer)
     {
         try
         {

@@ -5,11 +5,16 @@ using Ordo.CommandLine;
 namespace Ordo.Cli.Api;
 
 /// <summary>How long a request is tried.</summary>
-/// <param name="ConnectionRefused">
+/// <param name="TotalIfConnectionsRefused">
 /// How long when every server refuses the connection: there is no cluster, or all of it restarts.
 /// </param>
 /// <param name="PerAttempt">How long one server may take for a request that can be asked of another one as well.</param>
-internal sealed record ApiTimeouts(TimeSpan Total, TimeSpan ConnectionRefused, TimeSpan PerAttempt, TimeSpan RetryDelay)
+internal sealed record ApiTimeouts(
+    TimeSpan Total,
+    TimeSpan TotalIfConnectionsRefused,
+    TimeSpan PerAttempt,
+    TimeSpan RetryDelay
+)
 {
     // A member without a leader or a majority says so after 5 s: one answer may take a little longer, and the whole two
     // of them.
@@ -85,7 +90,7 @@ internal sealed class ApiClient(IReadOnlyList<ApiServer> servers, ApiTimeouts? t
     private ApiResponse SendWithRetries(ApiRequest request)
     {
         var startedAt = Stopwatch.GetTimestamp();
-        var (attempts, firstIndex) = (new AttemptHistory(request), _preferredServerIndex);
+        var (attempts, firstIndex) = (new RequestAttemptHistory(request), _preferredServerIndex);
         for (var attempt = 0; ; attempt++)
         {
             var index = (firstIndex + attempt) % servers.Count;
@@ -121,11 +126,11 @@ internal sealed class ApiClient(IReadOnlyList<ApiServer> servers, ApiTimeouts? t
         }
     }
 
-    private bool ShouldStopRetrying(AttemptHistory attempts, TimeSpan elapsed, bool isEndOfRound)
+    private bool ShouldStopRetrying(RequestAttemptHistory attempts, TimeSpan elapsed, bool isEndOfRound)
     {
         // Who has a reason to tell begins no round without time to see an answer: it would then know less than before.
         var shouldSkipNextRound = attempts.AllConnectionsRefused
-            ? elapsed >= _timeouts.ConnectionRefused
+            ? elapsed >= _timeouts.TotalIfConnectionsRefused
             : attempts.HasServerError && _timeouts.Total - elapsed < _timeouts.PerAttempt;
         return elapsed >= _timeouts.Total
             || (isEndOfRound && (shouldSkipNextRound || attempts.AllCertificatesUntrusted));
@@ -180,5 +185,5 @@ internal sealed class ApiClient(IReadOnlyList<ApiServer> servers, ApiTimeouts? t
 /// <summary>The cluster refused a request, and said why in a sentence and in a word.</summary>
 internal sealed class RequestRejectedException(string message, string code) : CommandException(message)
 {
-    public string Code { get; } = code;
+    public string ErrorCode { get; } = code;
 }

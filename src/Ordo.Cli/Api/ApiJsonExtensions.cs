@@ -9,7 +9,7 @@ internal static class ApiJsonExtensions
     /// <summary>
     /// Prints a line for people, or the answer for programs: an empty object when it has nothing to say.
     /// </summary>
-    public static void Print(this JsonElement response, bool json, string line) =>
+    public static void PrintAsJsonOrText(this JsonElement response, bool json, string line) =>
         Console.Out.WriteLine(
             !json ? line
             : response.ValueKind == JsonValueKind.Undefined ? "{}"

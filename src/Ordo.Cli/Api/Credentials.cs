@@ -13,7 +13,7 @@ internal static class Credentials
 {
     private const string TokenVariable = "ORDO_TOKEN";
     private const string CertificateVariable = "ORDO_CERTIFICATE";
-    private const string KeyVariable = "ORDO_CERTIFICATE_KEY";
+    private const string CertificateKeyVariable = "ORDO_CERTIFICATE_KEY";
 
     private static readonly Lazy<X509Certificate2?> Certificate = new(LoadCertificate);
 
@@ -31,7 +31,7 @@ internal static class Credentials
 
         try
         {
-            var certificate = PemCertificate.Load(path, Environment.GetEnvironmentVariable(KeyVariable));
+            var certificate = PemCertificate.Load(path, Environment.GetEnvironmentVariable(CertificateKeyVariable));
 
             // Windows keeps the private key in a file until the certificate is disposed.
             AppDomain.CurrentDomain.ProcessExit += (_, _) => certificate.Dispose();
@@ -41,19 +41,19 @@ internal static class Credentials
             when (failure is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
         {
             throw new CommandException(
-                $"{CertificateVariable} is '{path}'; it and {KeyVariable} must name a certificate in PEM and its key: {failure.Message}",
+                $"{CertificateVariable} is '{path}'; it and {CertificateKeyVariable} must name a certificate in PEM and its key: {failure.Message}",
                 CommandException.UsageExitCode
             );
         }
     }
 
     /// <summary>The options of a client library that calls for a verb.</summary>
-    public static OrdoClientOptions CreateClientOptions(IEnumerable<string> endpoints) =>
+    public static OrdoClientOptions CreateOrdoClientOptions(IEnumerable<string> endpoints) =>
         new()
         {
             Endpoints = [.. endpoints],
             Token = Token,
             Certificate = Environment.GetEnvironmentVariable(CertificateVariable),
-            CertificateKey = Environment.GetEnvironmentVariable(KeyVariable),
+            CertificateKey = Environment.GetEnvironmentVariable(CertificateKeyVariable),
         };
 }

@@ -8,7 +8,7 @@ namespace Ordo.Cli.Api;
 /// <summary>Takes a long answer from the first server that gives one: a backup, a register.</summary>
 internal static class Downloader
 {
-    private const string PositionHeader = "Ordo-Position";
+    private const string LogPositionHeader = "Ordo-Position";
     private const int BufferSize = 256 * 1024;
 
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(0.5);
@@ -49,7 +49,7 @@ internal static class Downloader
                 if (response.IsSuccessStatusCode)
                 {
                     await CopyAsync(response, output, stop);
-                    return response.Headers.TryGetValues(PositionHeader, out var position) ? position.First() : null;
+                    return response.Headers.TryGetValues(LogPositionHeader, out var position) ? position.First() : null;
                 }
 
                 errorMessage = ApiClient.GetErrorMessage(

@@ -74,7 +74,7 @@ internal static class HttpExchange
         }
         catch (AuthenticationException failure) when (!hasCertificate)
         {
-            throw new NoTlsException(failure);
+            throw new ServerWithoutTlsException(failure);
         }
 
         return sslStream;
@@ -127,11 +127,11 @@ internal static class HttpExchange
         return Encoding.UTF8.GetBytes(text.Append("\r\n").ToString());
     }
 
-    private sealed class NoTlsException(Exception cause) : IOException("The server speaks no TLS.", cause);
+    private sealed class ServerWithoutTlsException(Exception cause) : IOException("The server speaks no TLS.", cause);
 
     private static string DescribeError(Exception failure) =>
         failure is AuthenticationException ? UntrustedCertificateError
-        : failure is NoTlsException ? "speaks no TLS: name it with http://"
+        : failure is ServerWithoutTlsException ? "speaks no TLS: name it with http://"
         : (failure as SocketException ?? failure.InnerException as SocketException) switch
         {
             { SocketErrorCode: SocketError.ConnectionRefused } => "refused the connection",

@@ -16,7 +16,7 @@ internal sealed record BenchOptions(
     /// <summary>
     /// The runs of one round. One caller is measured at the leader and at a follower, where there is one.
     /// </summary>
-    public IEnumerable<LoadPlan> CreatePlans(int memberCount)
+    public IEnumerable<LoadPlan> CreateLoadPlans(int memberCount)
     {
         foreach (var callers in CallerCounts)
         {
@@ -33,9 +33,9 @@ internal sealed record BenchOptions(
 }
 
 /// <summary>The runs of one load: of each plan the fastest counts, and the ids of every run are checked.</summary>
-internal sealed class BenchmarkSeries(string name, IWorkload load, int idsPerRequest)
+internal sealed class BenchmarkSeries(string name, IBenchmarkWorkload load, int idsPerRequest)
 {
-    private readonly List<List<LoadResult>> _rounds = [];
+    private readonly List<List<LoadResult>> _roundResultsByPlan = [];
     private readonly List<string> _violations = [];
 
     public string Name => name;
@@ -44,10 +44,10 @@ internal sealed class BenchmarkSeries(string name, IWorkload load, int idsPerReq
     public int IdsPerRequest => idsPerRequest;
 
     /// <summary>All rounds of each plan.</summary>
-    public IReadOnlyList<IReadOnlyList<LoadResult>> Rounds => _rounds;
+    public IReadOnlyList<IReadOnlyList<LoadResult>> RoundResultsByPlan => _roundResultsByPlan;
 
     public IReadOnlyList<LoadResult> BestResults =>
-        [.. _rounds.Select(rounds => rounds.MaxBy(run => run.RequestsPerSecond)!)];
+        [.. _roundResultsByPlan.Select(rounds => rounds.MaxBy(run => run.RequestsPerSecond)!)];
 
     /// <summary>How many ids were checked, those of warm-ups included.</summary>
     public long CheckedIdCount { get; private set; }
@@ -56,7 +56,7 @@ internal sealed class BenchmarkSeries(string name, IWorkload load, int idsPerReq
     public IReadOnlyList<string> Violations => _violations;
 
     /// <summary>Makes all runs; each run of one load is followed by the same run of the next.</summary>
-    public static async Task MeasureAsync(
+    public static async Task RunInterleavedAsync(
         BenchOptions options,
         IReadOnlyList<BenchmarkSeries> allSeries,
         ProgressLine progress,
@@ -64,15 +64,15 @@ internal sealed class BenchmarkSeries(string name, IWorkload load, int idsPerReq
     )
     {
         var recorder = SampleRecorder.ForDuration(options.WarmUp + options.Duration, options.CallerCounts.Max());
-        foreach (var plan in options.CreatePlans(allSeries[0].MemberCount))
+        foreach (var plan in options.CreateLoadPlans(allSeries[0].MemberCount))
         {
             for (var round = 1; round <= options.Rounds; round++)
             {
                 foreach (var series in allSeries)
                 {
                     var roundSuffix = options.Rounds > 1 ? $", round {round} of {options.Rounds}" : "";
-                    progress.Show($"{series.Name}: {plan.Callers} callers, {plan.Target}{roundSuffix}");
-                    await series.RunAsync(plan, round, recorder, stop);
+                    progress.Show($"{series.Name}: {plan.CallerCount} callers, {plan.Target}{roundSuffix}");
+                    await series.RunPlanAsync(plan, round, recorder, stop);
                 }
             }
         }
@@ -89,20 +89,20 @@ internal sealed class BenchmarkSeries(string name, IWorkload load, int idsPerReq
 
     private int MemberCount => load.MemberCount;
 
-    private async Task RunAsync(LoadPlan plan, int round, SampleRecorder recorder, CancellationToken stop)
+    private async Task RunPlanAsync(LoadPlan plan, int round, SampleRecorder recorder, CancellationToken stop)
     {
         var result = await LoadRun.RunAsync(load, plan, idsPerRequest, recorder, TimeProvider.System, stop);
         CheckedIdCount += (long)result.TotalRequests * idsPerRequest;
         if (result.Violation is { } violation)
         {
-            _violations.Add($"{plan.Callers} callers, {plan.Target}, round {round}: {violation}");
+            _violations.Add($"{plan.CallerCount} callers, {plan.Target}, round {round}: {violation}");
         }
 
         if (round == 1)
         {
-            _rounds.Add([]);
+            _roundResultsByPlan.Add([]);
         }
 
-        _rounds[^1].Add(result);
+        _roundResultsByPlan[^1].Add(result);
     }
 }

@@ -4,9 +4,9 @@ using Ordo.CommandLine;
 namespace Ordo.Cli.Bench;
 
 /// <summary>How many callers ask whom, and for how long.</summary>
-/// <param name="Callers">How many ask at the same time, each for the next one as soon as it has an answer.</param>
+/// <param name="CallerCount">How many ask at the same time, each for the next one as soon as it has an answer.</param>
 /// <param name="Target">Where they ask: one of the names below.</param>
-internal sealed record LoadPlan(int Callers, string Target, TimeSpan WarmUp, TimeSpan Duration)
+internal sealed record LoadPlan(int CallerCount, string Target, TimeSpan WarmUp, TimeSpan Duration)
 {
     public const string LeaderTarget = "leader";
     public const string FollowerTarget = "follower";
@@ -38,7 +38,7 @@ internal sealed record LoadResult(
 /// <remarks>
 /// They go on without a break from the warm-up to the end, so that what is measured has no beginning of its own.
 /// </remarks>
-internal sealed class LoadRun(IWorkload load, SampleRecorder recorder, TimeProvider clock)
+internal sealed class LoadRun(IBenchmarkWorkload load, SampleRecorder recorder, TimeProvider clock)
 {
     private volatile bool _isStopping;
 
@@ -47,7 +47,7 @@ internal sealed class LoadRun(IWorkload load, SampleRecorder recorder, TimeProvi
     /// Nothing was answered, or the recorder was full before the warm-up ended.
     /// </exception>
     public static async Task<LoadResult> RunAsync(
-        IWorkload load,
+        IBenchmarkWorkload load,
         LoadPlan plan,
         int step,
         SampleRecorder recorder,
@@ -62,12 +62,14 @@ internal sealed class LoadRun(IWorkload load, SampleRecorder recorder, TimeProvi
         var run = new LoadRun(load, recorder, clock);
         var callersTask = Task.WhenAll(
             Enumerable
-                .Range(0, plan.Callers)
-                .Select(caller => Task.Run(() => run.CallAsync(run.SelectMember(plan.Target, caller, leader)), stop))
+                .Range(0, plan.CallerCount)
+                .Select(caller =>
+                    Task.Run(() => run.RunCallerAsync(run.SelectTargetMember(plan.Target, caller, leader)), stop)
+                )
         );
         try
         {
-            await run.WaitAsync(plan.WarmUp, callersTask, stop);
+            await run.WaitForDurationOrCallersAsync(plan.WarmUp, callersTask, stop);
             var result = await run.MeasureAsync(plan, step, callersTask, stop);
             return plan.Target == LoadPlan.AllMembersTarget || await load.FindLeaderAsync(stop) == leader
                 ? result
@@ -101,7 +103,7 @@ internal sealed class LoadRun(IWorkload load, SampleRecorder recorder, TimeProvi
         // completes or times out, and the stall shows in the result.
         do
         {
-            await WaitAsync(plan.Duration, callersTask, stop);
+            await WaitForDurationOrCallersAsync(plan.Duration, callersTask, stop);
         } while (recorder.Count == startCount && !callersTask.IsCompleted);
 
         var (endCount, seconds) = (recorder.Count, Stopwatch.GetElapsedTime(startedAt).TotalSeconds);
@@ -128,7 +130,7 @@ internal sealed class LoadRun(IWorkload load, SampleRecorder recorder, TimeProvi
             usage - usageBefore,
             cpu,
             bytes,
-            recorder.FindViolation(step),
+            recorder.FindMissingOrDuplicateId(step),
             GetEarlyEndWarnings(plan, seconds)
         );
     }
@@ -141,7 +143,7 @@ internal sealed class LoadRun(IWorkload load, SampleRecorder recorder, TimeProvi
             ]
             : [];
 
-    private int SelectMember(string target, int caller, int leader) =>
+    private int SelectTargetMember(string target, int caller, int leader) =>
         target switch
         {
             LoadPlan.LeaderTarget => leader,
@@ -149,7 +151,7 @@ internal sealed class LoadRun(IWorkload load, SampleRecorder recorder, TimeProvi
             _ => caller % load.MemberCount,
         };
 
-    private async Task CallAsync(int member)
+    private async Task RunCallerAsync(int member)
     {
         try
         {
@@ -172,7 +174,7 @@ internal sealed class LoadRun(IWorkload load, SampleRecorder recorder, TimeProvi
     /// <summary>
     /// Waits for the time to pass, or until the callers have ended: one has failed, or the recorder is full.
     /// </summary>
-    private async Task WaitAsync(TimeSpan duration, Task callersTask, CancellationToken stop)
+    private async Task WaitForDurationOrCallersAsync(TimeSpan duration, Task callersTask, CancellationToken stop)
     {
         var first = await Task.WhenAny(callersTask, Task.Delay(duration, clock, stop));
 

@@ -56,7 +56,7 @@ internal static class NextIdBenchmark
         CancellationToken stop
     )
     {
-        ClusterClient.EnsureListening(servers);
+        FailFastOrdoClient.EnsureAnyServerIsListening(servers);
         using var progress = new ProgressLine();
         var members = servers.Select(server => new BenchMember(server, null)).ToList();
         await using var load = new OrdoWorkload(members, idsPerRequest);
@@ -83,7 +83,7 @@ internal static class NextIdBenchmark
         await load.FindLeaderAsync(stop);
         var before = members.Select(GetStatistics).ToList();
         var series = new BenchmarkSeries("ordo", load, idsPerRequest);
-        await BenchmarkSeries.MeasureAsync(options, [series], progress, stop);
+        await BenchmarkSeries.RunInterleavedAsync(options, [series], progress, stop);
         var statistics = members
             .Select(GetStatistics)
             .Zip(before, (current, initial) =>

@@ -96,26 +96,26 @@ internal static class NextIdBenchmarkReport
         var ids = (double)run.MeasuredRequests * idsPerRequest;
         return new
         {
-            callers = run.Plan.Callers,
+            callers = run.Plan.CallerCount,
             target = run.Plan.Target,
             idsPerRequest,
-            idsPerSecond = Round(ids / run.Seconds),
-            p50Ms = Round(run.P50Ms),
-            p99Ms = Round(run.P99Ms),
+            idsPerSecond = RoundToThreeDecimals(ids / run.Seconds),
+            p50Ms = RoundToThreeDecimals(run.P50Ms),
+            p99Ms = RoundToThreeDecimals(run.P99Ms),
             ids,
-            seconds = Round(run.Seconds),
-            flushesPerId = Round(run.MemberUsage.Flushes / ids),
-            memberCpuMicrosPerId = Round(run.MemberUsage.CpuTime?.TotalMicroseconds / ids),
-            memberBytesPerId = Round(run.MemberUsage.AllocatedBytes / ids),
-            clientCpuMicrosPerId = Round(run.ClientCpuTime.TotalMicroseconds / ids),
-            clientBytesPerId = Round(run.ClientAllocatedBytes / ids),
+            seconds = RoundToThreeDecimals(run.Seconds),
+            flushesPerId = RoundToThreeDecimals(run.MemberUsage.Flushes / ids),
+            memberCpuMicrosPerId = RoundToThreeDecimals(run.MemberUsage.CpuTime?.TotalMicroseconds / ids),
+            memberBytesPerId = RoundToThreeDecimals(run.MemberUsage.AllocatedBytes / ids),
+            clientCpuMicrosPerId = RoundToThreeDecimals(run.ClientCpuTime.TotalMicroseconds / ids),
+            clientBytesPerId = RoundToThreeDecimals(run.ClientAllocatedBytes / ids),
             warnings = run.Warnings,
         };
     }
 
     /// <summary>How many callers there were, and where when it was one.</summary>
     public static string FormatCallers(LoadPlan plan) =>
-        plan.Target == LoadPlan.AllMembersTarget ? $"{plan.Callers}" : $"{plan.Callers} {plan.Target}";
+        plan.Target == LoadPlan.AllMembersTarget ? $"{plan.CallerCount}" : $"{plan.CallerCount} {plan.Target}";
 
-    private static double? Round(double? value) => value is { } number ? Math.Round(number, 3) : null;
+    private static double? RoundToThreeDecimals(double? value) => value is { } number ? Math.Round(number, 3) : null;
 }

@@ -23,7 +23,9 @@ internal sealed record BenchMember(ApiServer Server, int? ProcessId)
 /// <summary>
 /// An Ordo cluster under load: each member has a client that knows only its address, and so stays there.
 /// </summary>
-internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPerRequest) : IWorkload, IAsyncDisposable
+internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPerRequest)
+    : IBenchmarkWorkload,
+        IAsyncDisposable
 {
     private const string DiskInfoMetricPrefix = "ordo_disk_info{fstype=\"";
 
@@ -38,7 +40,7 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
 
     private readonly OrdoClient[] _clients =
     [
-        .. members.Select(member => new OrdoClient(Credentials.CreateClientOptions([member.Server.Url]))),
+        .. members.Select(member => new OrdoClient(Credentials.CreateOrdoClientOptions([member.Server.Url]))),
     ];
 
     private ISequence[] _sequences = [];

@@ -51,7 +51,7 @@ internal sealed class SampleRecorder(int capacity, int callers)
     /// <summary>
     /// What is wrong with the numbers; null when 1, 1 + step, 1 + 2·step, … came once each. It sorts them.
     /// </summary>
-    public string? FindViolation(int step)
+    public string? FindMissingOrDuplicateId(int step)
     {
         var numbers = _ids.AsSpan(0, _count);
         numbers.Sort();

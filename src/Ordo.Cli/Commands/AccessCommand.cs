@@ -15,12 +15,12 @@ internal static class AccessCommand
     public static CliCommand Create() =>
         new("access", "Says who may do what. While there are no users, everybody may do everything.", "ordo access ls")
         {
-            CreateList(),
-            CreateGrant(),
-            CreateRevoke(),
+            CreateListCommand(),
+            CreateGrantCommand(),
+            CreateRevokeCommand(),
         };
 
-    private static CliCommand CreateList()
+    private static CliCommand CreateListCommand()
     {
         var servers = ServerOption.Create();
         var json = CliOptions.JsonOption();
@@ -52,7 +52,7 @@ internal static class AccessCommand
         return command;
     }
 
-    private static CliCommand CreateGrant()
+    private static CliCommand CreateGrantCommand()
     {
         var servers = ServerOption.Create();
         var name = NameArgument.ForUser("The user; whoever shows a certificate with this name is it, too.");
@@ -143,7 +143,7 @@ internal static class AccessCommand
         return command;
     }
 
-    private static CliCommand CreateRevoke()
+    private static CliCommand CreateRevokeCommand()
     {
         var servers = ServerOption.Create();
         var name = NameArgument.ForUser("The user.");

@@ -74,10 +74,10 @@ internal static class BackupCommand
                 using var stop = new ShutdownSignals();
                 try
                 {
-                    var job = new BackupJob(parsed.GetServers(servers), destination, isDirectory, keepCount);
+                    var job = new BackupOptions(parsed.GetServers(servers), destination, isDirectory, keepCount);
                     await (
                         interval is { } ms
-                            ? RepeatAsync(job, TimeSpan.FromMilliseconds(ms), stop.Token)
+                            ? BackUpPeriodicallyAsync(job, TimeSpan.FromMilliseconds(ms), stop.Token)
                             : BackUpAsync(job, stop.Token)
                     );
                 }
@@ -92,9 +92,14 @@ internal static class BackupCommand
         return command;
     }
 
-    private sealed record BackupJob(IReadOnlyList<ApiServer> Servers, string Path, bool IsDirectory, int? KeepCount);
+    private sealed record BackupOptions(
+        IReadOnlyList<ApiServer> Servers,
+        string Path,
+        bool IsDirectory,
+        int? KeepCount
+    );
 
-    private static async Task RepeatAsync(BackupJob job, TimeSpan interval, CancellationToken stop)
+    private static async Task BackUpPeriodicallyAsync(BackupOptions job, TimeSpan interval, CancellationToken stop)
     {
         while (true)
         {
@@ -113,7 +118,7 @@ internal static class BackupCommand
         }
     }
 
-    private static async Task BackUpAsync(BackupJob job, CancellationToken stop)
+    private static async Task BackUpAsync(BackupOptions job, CancellationToken stop)
     {
         var file = job.IsDirectory
             ? Path.Combine(

@@ -15,7 +15,8 @@ internal static class BenchCommand
     private const int MaxMembers = 9;
     private static readonly int[] DefaultCallers = [1, 64, 256];
 
-    public static CliCommand Create() => new("bench", "Measures on this machine.", "ordo bench next") { CreateNext() };
+    public static CliCommand Create() =>
+        new("bench", "Measures on this machine.", "ordo bench next") { CreateNextCommand() };
 
     /// <summary>
     /// Gives a verb the options of all that measure under load, and what it does until a signal stops it.
@@ -50,7 +51,7 @@ internal static class BenchCommand
         var roundsDescription =
             $"How often each run is repeated; the fastest counts. {defaultRounds} when it is not given.";
         var rounds = CliOptions.NumberOption("--rounds", roundsDescription, 1, 100);
-        var (data, json) = (CreateDataOption(), CliOptions.JsonOption());
+        var (data, json) = (CreateDataDirectoryOption(), CliOptions.JsonOption());
         foreach (var option in new Option[] { callers, seconds, warmUp, rounds, data, json })
         {
             command.Add(option);
@@ -78,7 +79,7 @@ internal static class BenchCommand
             MaxMembers
         );
 
-    public static Option<string> CreateDataOption() =>
+    public static Option<string> CreateDataDirectoryOption() =>
         new("--data")
         {
             Description = "Where the data goes while it runs: a real disk. /var/tmp when it is not given.",
@@ -99,14 +100,14 @@ internal static class BenchCommand
         }
     }
 
-    private static CliCommand CreateNext()
+    private static CliCommand CreateNextCommand()
     {
         var members = CreateMembersOption();
         var count = CliOptions.NumberOption(
             "--count",
             "How many ids each request asks for; 1 when it is not given.",
             1,
-            SequenceRules.MaxCount
+            SequenceRules.MaxIdsPerCommand
         );
         var servers = ServerOption.Create();
         servers.Description =

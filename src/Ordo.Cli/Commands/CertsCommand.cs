@@ -17,9 +17,9 @@ internal static class CertsCommand
     private const int CertificateValidityDays = 397; // What browsers take at most.
 
     public static CliCommand Create() =>
-        new("certs", "Makes certificates for TLS.", "ordo certs dev --host 10.0.0.1") { CreateDev() };
+        new("certs", "Makes certificates for TLS.", "ordo certs dev --host 10.0.0.1") { CreateDevCommand() };
 
-    private static CliCommand CreateDev()
+    private static CliCommand CreateDevCommand()
     {
         var directory = new Option<string>("--out")
         {

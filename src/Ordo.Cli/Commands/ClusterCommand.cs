@@ -28,10 +28,10 @@ internal static class ClusterCommand
             "ordo cluster replace 2"
         )
         {
-            CreateStatus(),
+            CreateStatusCommand(),
             QuotasCommand.Create(),
-            CreateTransferLeader(),
-            RestoreCommand.CreateRecover(),
+            CreateTransferLeaderCommand(),
+            RestoreCommand.CreateRecoverCommand(),
         };
         foreach (var subcommand in MembershipCommands.Create())
         {
@@ -41,7 +41,7 @@ internal static class ClusterCommand
         return command;
     }
 
-    private static CliCommand CreateStatus()
+    private static CliCommand CreateStatusCommand()
     {
         var servers = ServerOption.Create();
         var json = CliOptions.JsonOption();
@@ -70,7 +70,7 @@ internal static class ClusterCommand
         return command;
     }
 
-    private static CliCommand CreateTransferLeader()
+    private static CliCommand CreateTransferLeaderCommand()
     {
         var servers = ServerOption.Create();
         var member = CliOptions.NumberArgument(
@@ -120,7 +120,7 @@ internal static class ClusterCommand
             var statuses = new List<JsonElement>();
             for (
                 var first = 0;
-                first < servers.Count && !(statuses.Count > 0 && ComputeUncertaintyScore(statuses[^1]) == 0);
+                first < servers.Count && !(statuses.Count > 0 && ScoreStatusIncompleteness(statuses[^1]) == 0);
                 first++
             )
             {
@@ -131,7 +131,7 @@ internal static class ClusterCommand
                 );
             }
 
-            var best = statuses.MinBy(ComputeUncertaintyScore);
+            var best = statuses.MinBy(ScoreStatusIncompleteness);
             if (HasLeader(best) || Stopwatch.GetElapsedTime(startedAt) >= timeout)
             {
                 return best;
@@ -146,7 +146,7 @@ internal static class ClusterCommand
     /// <summary>
     /// How much a member misses: others that it does not hear of, and more than all of them the leader.
     /// </summary>
-    private static int ComputeUncertaintyScore(JsonElement cluster) =>
+    private static int ScoreStatusIncompleteness(JsonElement cluster) =>
         cluster.GetArrayItems("members").Count(member => member.GetDisplayText("role") is "unreachable" or "joining")
         + (HasLeader(cluster) ? 0 : 1 + cluster.GetArrayItems("members").Count());
 

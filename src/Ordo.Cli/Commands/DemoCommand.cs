@@ -73,9 +73,9 @@ internal static class DemoCommand
     private static string FormatText(DemoResult result)
     {
         var failoverSummary =
-            result.Kills.Count == 0
+            result.Failovers.Count == 0
                 ? "nobody was killed"
-                : $"gaps of {string.Join(", ", result.Kills.Select(kill => $"{kill.FailoverTime.TotalMilliseconds:F0}"))} ms, longest wait of a caller {result.Kills.Max(kill => kill.LongestWait).TotalMilliseconds:F0} ms";
+                : $"gaps of {string.Join(", ", result.Failovers.Select(kill => $"{kill.FailoverTime.TotalMilliseconds:F0}"))} ms, longest wait of a caller {result.Failovers.Max(kill => kill.LongestWait).TotalMilliseconds:F0} ms";
         return result.Violation is null
             ? $"{result.IdCount} ids given, none lost, none doubled; {failoverSummary}"
             : $"{result.IdCount} ids given; {failoverSummary}";
@@ -87,13 +87,13 @@ internal static class DemoCommand
             {
                 ids = result.IdCount,
                 violation = result.Violation,
-                kills = result.Kills.Select(kill => new
+                kills = result.Failovers.Select(kill => new
                 {
                     member = kill.KilledMemberId,
                     failoverMs = Math.Round(kill.FailoverTime.TotalMilliseconds, 1),
                     longestWaitMs = Math.Round(kill.LongestWait.TotalMilliseconds, 1),
                     leader = kill.NewLeaderId,
-                    recoveryMs = Math.Round(kill.RecoveryTime.TotalMilliseconds, 1),
+                    recoveryMs = Math.Round(kill.MemberRestartTime.TotalMilliseconds, 1),
                 }),
             }
         );

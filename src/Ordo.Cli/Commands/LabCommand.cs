@@ -62,7 +62,7 @@ internal static class LabCommand
         using var stop = new ShutdownSignals();
         try
         {
-            using var page = await LabPage.FindOrBuildAsync(folder, stop.Token);
+            using var page = await LabWebAssets.FindOrBuildAsync(folder, stop.Token);
             using var files = new PhysicalFileProvider(page.Folder);
             var address = new IPEndPoint(IPAddress.Loopback, port);
             await using var app = CreateServer(address);
@@ -89,7 +89,7 @@ internal static class LabCommand
             }
             catch (Exception failure) when (failure is IOException or SocketException)
             {
-                throw LocalPorts.Check(address, $"port {port}") ?? new ListenException(failure.Message);
+                throw LocalPorts.CheckCanListen(address, $"port {port}") ?? new ListenException(failure.Message);
             }
 
             Console.Out.WriteLine($"http://localhost:{port}/");

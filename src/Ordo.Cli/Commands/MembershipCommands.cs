@@ -17,9 +17,14 @@ internal static class MembershipCommands
     private static readonly TimeSpan UnreachableTimeout = TimeSpan.FromSeconds(15); // For the start of a member, and a look at a large log.
 
     public static IEnumerable<CliCommand> Create() =>
-        [CreateAdd(), CreateChangeById("promote"), CreateChangeById("remove"), CreateChangeById("replace")];
+        [
+            CreateAddCommand(),
+            CreateMemberChangeCommand("promote"),
+            CreateMemberChangeCommand("remove"),
+            CreateMemberChangeCommand("replace"),
+        ];
 
-    private static CliCommand CreateAdd()
+    private static CliCommand CreateAddCommand()
     {
         var servers = ServerOption.Create();
         var address = CliOptions.AddressArgument(
@@ -53,7 +58,7 @@ internal static class MembershipCommands
         return command;
     }
 
-    private static CliCommand CreateChangeById(string name)
+    private static CliCommand CreateMemberChangeCommand(string name)
     {
         var servers = ServerOption.Create();
         var member = CliOptions.NumberArgument("ID", "The member's number.", 1, ClusterFile.MaxMembers);
@@ -125,14 +130,14 @@ internal static class MembershipCommands
             if (role != "awaited" && Stopwatch.GetElapsedTime(lastReportedAt) > ProgressInterval)
             {
                 lastReportedAt = Stopwatch.GetTimestamp();
-                StandardError.WriteLine($"member {member} is {role}: {GetLag(cluster, row)} entries to go");
+                StandardError.WriteLine($"member {member} is {role}: {GetReplicationLag(cluster, row)} entries to go");
             }
 
             Thread.Sleep(PollInterval);
         }
     }
 
-    private static long GetLag(JsonElement cluster, JsonElement row) =>
+    private static long GetReplicationLag(JsonElement cluster, JsonElement row) =>
         cluster.GetArrayItems("members").Max(member => member.GetProperty("applied").GetInt64())
         - row.GetProperty("applied").GetInt64();
 }

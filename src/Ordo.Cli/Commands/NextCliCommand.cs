@@ -18,7 +18,7 @@ internal static class NextCliCommand
             "--count",
             "How many ids; 1 when it is not given. At most 1000 with a format.",
             1,
-            SequenceRules.MaxCount
+            SequenceRules.MaxIdsPerCommand
         );
         var key = new Option<string>("--key")
         {
@@ -120,7 +120,7 @@ internal static class NextCliCommand
             response = client.SendIdempotent(CreateRequest(date), out usedKey);
         }
         catch (RequestRejectedException rejection)
-            when (rejection.Code == "date-missing" && !Console.IsInputRedirected && !Console.IsOutputRedirected)
+            when (rejection.ErrorCode == "date-missing" && !Console.IsInputRedirected && !Console.IsOutputRedirected)
         {
             // A person sits there, on whose wall hangs a calendar; a server has none.
             date = $"{DateTime.Today:yyyy-MM-dd}";
@@ -146,7 +146,7 @@ internal static class NextCliCommand
         using var stop = new ShutdownSignals();
         using var connections = new ConnectionMonitor();
         var statistics = new WatchStatistics(TimeProvider.System);
-        await using var client = new ClusterClient(servers);
+        await using var client = new FailFastOrdoClient(servers);
         await new IdWatchLoop(
             plan,
             token => client.NextAsync(plan.Sequence, plan.Count, key: null, token),

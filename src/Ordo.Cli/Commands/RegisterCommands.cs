@@ -12,13 +12,13 @@ internal static class RegisterCommands
 {
     private const string TableHeader = "number            date        key\n";
 
-    public static CliCommand CreateRegister()
+    public static CliCommand CreateRegisterCommand()
     {
         var (name, servers, json) = (CreateNameArgument(), ServerOption.Create(), CliOptions.JsonOption());
         var (period, from, to) = (
             CreatePeriodOption("Only numbers of one period, such as 2026."),
-            CreateBoundOption("--from", "From this number or date on."),
-            CreateBoundOption("--to", "Up to this number or date.")
+            CreateRangeBoundOption("--from", "From this number or date on."),
+            CreateRangeBoundOption("--to", "Up to this number or date.")
         );
         var number = new Option<string>("--number")
         {
@@ -94,7 +94,7 @@ internal static class RegisterCommands
                 }
                 else if (parsed.GetValue(csv) || parsed.GetValue(json))
                 {
-                    await PrintAsync(
+                    await PrintRegisterAsync(
                         endpoints,
                         sequence,
                         query,
@@ -105,11 +105,12 @@ internal static class RegisterCommands
                 else
                 {
                     var lineCount = 0;
-                    await RegisterCsvFile.ReadAsync(
+                    await RegisterCsvFile.DownloadAndReadRowsAsync(
                         endpoints,
                         sequence,
                         query,
-                        line => Console.Out.WriteLine($"{(lineCount++ == 0 ? TableHeader : "")}{FormatLine(line)}"),
+                        line =>
+                            Console.Out.WriteLine($"{(lineCount++ == 0 ? TableHeader : "")}{FormatRegisterRow(line)}"),
                         stop.Token
                     );
                     if (lineCount == 0)
@@ -124,7 +125,7 @@ internal static class RegisterCommands
         return command;
     }
 
-    public static CliCommand CreateVoid()
+    public static CliCommand CreateVoidNumberCommand()
     {
         var (name, servers, json) = (CreateNameArgument(), ServerOption.Create(), CliOptions.JsonOption());
         var number = new Argument<string>("number")
@@ -159,12 +160,12 @@ internal static class RegisterCommands
             var response = parsed
                 .CreateClient(servers)
                 .Send(new ApiRequest("POST", $"/v1/sequences/{parsed.GetRequiredValue(name)}/void") { Body = body });
-            response.Print(parsed.GetValue(json), $"{response.GetDisplayText("number")} is void");
+            response.PrintAsJsonOrText(parsed.GetValue(json), $"{response.GetDisplayText("number")} is void");
         });
         return command;
     }
 
-    public static CliCommand CreateClose()
+    public static CliCommand CreateClosePeriodCommand()
     {
         var (name, servers, json) = (CreateNameArgument(), ServerOption.Create(), CliOptions.JsonOption());
         var period = new Argument<string>("period")
@@ -193,12 +194,12 @@ internal static class RegisterCommands
             parsed
                 .CreateClient(servers)
                 .Send(new ApiRequest("PUT", path) { Body = $"{{\"closed\":{(isOpen ? "false" : "true")}}}" })
-                .Print(parsed.GetValue(json), $"{periodName} is {(isOpen ? "open" : "closed")}");
+                .PrintAsJsonOrText(parsed.GetValue(json), $"{periodName} is {(isOpen ? "open" : "closed")}");
         });
         return command;
     }
 
-    public static CliCommand CreateCheck()
+    public static CliCommand CreateCheckCommand()
     {
         var (name, servers, json, period) = (
             CreateNameArgument(),
@@ -245,11 +246,11 @@ internal static class RegisterCommands
                     new RegisterReconciliation()
                 );
                 reconciliation.LoadIssuedNumbers(parsed.GetRequiredValue(issued));
-                await RegisterCsvFile.ReadAsync(
+                await RegisterCsvFile.DownloadAndReadRowsAsync(
                     parsed.GetServers(servers),
                     sequence,
                     BuildQueryString(("period", periodFilter)),
-                    reconciliation.Compare,
+                    reconciliation.CompareRow,
                     stop.Token
                 );
                 foreach (
@@ -258,21 +259,21 @@ internal static class RegisterCommands
                         .Where(line => periodFilter is null || line.Period == periodFilter)
                 )
                 {
-                    reconciliation.Compare(line);
+                    reconciliation.CompareRow(line);
                 }
 
-                reconciliation.Finish(
+                reconciliation.ClassifyUnmatchedNumbers(
                     parsed.CreateClient(servers).Send(new ApiRequest("GET", $"/v1/sequences/{sequence}")),
                     periodFilter
                 );
-                PrintResult(reconciliation, parsed.GetValue(json));
+                PrintReconciliationResult(reconciliation, parsed.GetValue(json));
                 return reconciliation.Differences.Count == 0 ? 0 : CommandException.FailureExitCode;
             }
         );
         return command;
     }
 
-    private static void PrintResult(RegisterReconciliation reconciliation, bool json)
+    private static void PrintReconciliationResult(RegisterReconciliation reconciliation, bool json)
     {
         if (json)
         {
@@ -321,7 +322,7 @@ internal static class RegisterCommands
         );
     }
 
-    private static string FormatLine(RegisterCsvRow line)
+    private static string FormatRegisterRow(RegisterCsvRow line)
     {
         var voidSuffix = line.IsVoid ? $"  void: {line.VoidReason}" : "";
         return $"{line.Number, -16}  {(line.Date.Length == 0 ? "forgotten" : line.Date), -10}  {line.IdempotencyKey}{voidSuffix}".TrimEnd();
@@ -335,7 +336,7 @@ internal static class RegisterCommands
         );
 
     /// <exception cref="CommandException">It broke off.</exception>
-    private static async Task PrintAsync(
+    private static async Task PrintRegisterAsync(
         IReadOnlyList<ApiServer> servers,
         string sequence,
         string query,
@@ -373,7 +374,7 @@ internal static class RegisterCommands
     private static Func<ArgumentResult, string?> CreateNonEmptyParser(string option) =>
         CliOptions.CreateValidatingParser(text => text is { Length: > 0 } ? null : $"{option} is empty");
 
-    private static Option<string> CreateBoundOption(string name, string description) =>
+    private static Option<string> CreateRangeBoundOption(string name, string description) =>
         new(name) { Description = description, HelpName = "N|DATE" };
 
     private static Argument<string> CreateNameArgument() => NameArgument.ForSequence("The sequence; it has a format.");

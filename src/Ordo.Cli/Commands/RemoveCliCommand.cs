@@ -36,17 +36,17 @@ internal static class RemoveCliCommand
             var targetName = parsed.GetRequiredValue(name);
             if (!parsed.GetValue(yes))
             {
-                Confirm($"the {kind} '{targetName}' and {contents}", targetName);
+                ConfirmRemoval($"the {kind} '{targetName}' and {contents}", targetName);
             }
 
             var response = parsed.CreateClient(servers).Send(new ApiRequest("DELETE", $"/v1/{kind}s/{targetName}"));
-            response.Print(parsed.GetValue(json), $"removed {targetName}");
+            response.PrintAsJsonOrText(parsed.GetValue(json), $"removed {targetName}");
         });
         return command;
     }
 
     /// <summary>Has the user type the name once more; another one is a failure.</summary>
-    private static void Confirm(string description, string name)
+    private static void ConfirmRemoval(string description, string name)
     {
         Console.Error.Write($"This removes {description} for good. Type its name once more: ");
         if (StandardInput.Reader.ReadLine()?.Trim() != name)

@@ -36,7 +36,7 @@ internal static class RestoreCommand
     }
 
     /// <summary>For a cluster that has lost its majority for good.</summary>
-    public static CliCommand CreateRecover()
+    public static CliCommand CreateRecoverCommand()
     {
         var directory = new Argument<string>("directory")
         {
@@ -88,7 +88,7 @@ internal static class RestoreCommand
             1,
             ClusterFile.MaxMembers
         );
-        var releases = new ReleaseOptions();
+        var releases = new FenceReleaseOptions();
         command.Add(source);
         Array.ForEach<Option>([data, members, basePort, config, member], command.Add);
         releases.AddTo(command);
@@ -116,12 +116,12 @@ internal static class RestoreCommand
 
             RestoreTarget CreateTarget() =>
                 path is null
-                    ? RestoreTarget.ForUp(
+                    ? RestoreTarget.ForUpCommand(
                         parsed.GetRequiredValue(data),
                         (int)(parsed.GetValue(members) ?? 3),
                         (int)(parsed.GetValue(basePort) ?? ClusterFile.DefaultBasePort)
                     )
-                    : RestoreTarget.ForServe(parsed.GetRequiredValue(data), path, (int?)parsed.GetValue(member));
+                    : RestoreTarget.ForServeCommand(parsed.GetRequiredValue(data), path, (int?)parsed.GetValue(member));
         });
         return command;
     }
@@ -139,7 +139,7 @@ internal static class RestoreCommand
             target.EnsureEmpty();
             IReadOnlyList<string> unknownUsers = [];
             HashSet<string> missingNames = [];
-            var (sourceClusterId, state, configuration) = target.Write(() =>
+            var (sourceClusterId, state, configuration) = target.WriteRestoredCluster(() =>
             {
                 var (cluster, backup) = read();
                 var now = DateTimeOffset.UtcNow;
@@ -171,11 +171,13 @@ internal static class RestoreCommand
             foreach (var release in releases)
             {
                 var exists = state.Sequences.TryGet(release.Name, out var sequence);
-                Console.Out.WriteLine(ReleaseOptions.Describe(release, !missingNames.Contains(release.Name), exists));
+                Console.Out.WriteLine(
+                    FenceReleaseOptions.FormatReleaseResult(release, !missingNames.Contains(release.Name), exists)
+                );
                 if (exists)
                 {
-                    var periods = state.Registers.Describe(release.Name)?.Periods ?? [];
-                    ReleaseWarning.WriteIfTooLow(
+                    var periods = state.Registers.DescribeRegister(release.Name)?.Periods ?? [];
+                    FenceReleaseWarning.WriteIfBelowLastIssuedNumber(
                         release,
                         sequence.LastId,
                         sequence.Step,
@@ -228,7 +230,7 @@ internal static class RestoreCommand
         string StartInstructions
     )
     {
-        public static RestoreTarget ForUp(string data, int members, int basePort)
+        public static RestoreTarget ForUpCommand(string data, int members, int basePort)
         {
             var cluster = ClusterFile.Create(members, basePort);
             var path = System.IO.Path.Combine(System.IO.Path.GetFullPath(data), ClusterFile.FileName);
@@ -244,7 +246,7 @@ internal static class RestoreCommand
             );
         }
 
-        public static RestoreTarget ForServe(string data, string config, int? member)
+        public static RestoreTarget ForServeCommand(string data, string config, int? member)
         {
             var cluster = ClusterFile.Load(config);
             var first = member ?? cluster.Members[0].Id;
@@ -265,16 +267,19 @@ internal static class RestoreCommand
         public void EnsureEmpty()
         {
             // A newly formatted ext4 volume contains lost+found and nothing else.
-            if (!Directory.Exists(DataDirectory) || ContainsOnly(DataDirectory, "lost+found", StorageLock.FileName))
+            if (
+                !Directory.Exists(DataDirectory)
+                || DirectoryContainsOnly(DataDirectory, "lost+found", StorageLock.FileName)
+            )
             {
                 return;
             }
 
             // An interrupted restore can be repeated. The member's own directory is checked once it is locked.
             var canRepeat = ConfigPath is null
-                ? PendingRestore.ExistsIn(MemberDataDirectory)
+                ? PendingRestore.ExistsInDirectory(MemberDataDirectory)
                 : Directory.Exists(MemberDataDirectory)
-                    && (PendingRestore.ExistsIn(MemberDataDirectory) || !File.Exists(ConfigPath))
+                    && (PendingRestore.ExistsInDirectory(MemberDataDirectory) || !File.Exists(ConfigPath))
                     && Directory
                         .EnumerateDirectories(DataDirectory)
                         .Select(System.IO.Path.GetFileName)
@@ -290,7 +295,7 @@ internal static class RestoreCommand
         /// Reads the source and prepares the state. This can take long, so the directory is marked before it runs. If
         /// it fails, the directory is left as it was.
         /// </param>
-        public (Guid SourceClusterId, OrdoState State, ClusterConfiguration Configuration) Write(
+        public (Guid SourceClusterId, OrdoState State, ClusterConfiguration Configuration) WriteRestoredCluster(
             Func<(Guid SourceClusterId, OrdoState State, ClusterConfiguration Configuration)> prepare
         )
         {
@@ -305,7 +310,12 @@ internal static class RestoreCommand
             try
             {
                 var prepared = prepare();
-                restore.Write(new MemberId(MemberId), prepared.Configuration, prepared.State, prepared.SourceClusterId);
+                restore.WriteMemberFiles(
+                    new MemberId(MemberId),
+                    prepared.Configuration,
+                    prepared.State,
+                    prepared.SourceClusterId
+                );
                 if (ConfigPath is not null)
                 {
                     Cluster.Save(ConfigPath);
@@ -327,7 +337,7 @@ internal static class RestoreCommand
             }
         }
 
-        private static bool ContainsOnly(string directory, params string[] names) =>
+        private static bool DirectoryContainsOnly(string directory, params string[] names) =>
             new DirectoryInfo(directory).EnumerateFileSystemInfos().All(entry => names.Contains(entry.Name));
     }
 }

@@ -55,7 +55,7 @@ internal static class RestoreReport
         foreach (var user in users)
         {
             var permissions = user.Rules.Select(rule =>
-                $"{rule.Permission.ToString().ToLowerInvariant()} '{rule.Prefix}'"
+                $"{rule.Permission.ToString().ToLowerInvariant()} '{rule.NamePrefix}'"
             );
             output.WriteLine($"  {user.Name}: {string.Join(", ", permissions)}");
         }
@@ -79,7 +79,7 @@ internal static class RestoreReport
         foreach (var fence in fences.Take(MaxFencesListed))
         {
             var suffix = fence.State == FenceState.Inherited ? " (already fenced in the backup)" : "";
-            output.WriteLine($"  {Describe(fence, state)}{suffix}");
+            output.WriteLine($"  {FormatFence(fence, state)}{suffix}");
         }
 
         if (fences.Count > MaxFencesListed)
@@ -93,20 +93,20 @@ internal static class RestoreReport
         );
     }
 
-    private static string Describe(Fence fence, OrdoState state)
+    private static string FormatFence(Fence fence, OrdoState state)
     {
-        if (fence.Name.Length == 0)
+        if (fence.TargetName.Length == 0)
         {
             return "every sequence name that the backup does not know";
         }
 
-        if (state.Registers.Describe(fence.Name) is not { } register)
+        if (state.Registers.DescribeRegister(fence.TargetName) is not { } register)
         {
-            return state.Sequences.TryGet(fence.Name, out _) ? fence.Name : $"{fence.Name} (removed)";
+            return state.Sequences.TryGet(fence.TargetName, out _) ? fence.TargetName : $"{fence.TargetName} (removed)";
         }
 
         return fence.Period is { } period
-            ? $"{fence.Name}: period {register.Rule.GetPeriodName(period)}"
-            : $"{fence.Name}: every period that the backup does not know";
+            ? $"{fence.TargetName}: period {register.Rule.GetPeriodName(period)}"
+            : $"{fence.TargetName}: every period that the backup does not know";
     }
 }

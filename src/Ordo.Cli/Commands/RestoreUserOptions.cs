@@ -18,29 +18,29 @@ internal sealed class RestoreUserOptions
 
     private const int TokenLength = 40;
 
-    private readonly Option<string[]> _drop = new("--drop-user")
+    private readonly Option<string[]> _dropUserOption = new("--drop-user")
     {
         Description = "Do not restore this user, for example because it was revoked after the backup. Can be repeated.",
         HelpName = "NAME",
         AllowMultipleArgumentsPerToken = false,
     };
 
-    private readonly Option<bool> _dropAll = new("--drop-all-users")
+    private readonly Option<bool> _dropAllUsersOption = new("--drop-all-users")
     {
         Description = $"Do not restore any user. Creates the admin '{NewAdminName}' instead, and prints its token.",
     };
 
     public void AddTo(CliCommand command)
     {
-        command.Add(_drop);
-        command.Add(_dropAll);
+        command.Add(_dropUserOption);
+        command.Add(_dropAllUsersOption);
     }
 
     /// <exception cref="CommandException">The options contradict each other, or a name is invalid.</exception>
     public UserChanges Parse(ParseResult parsed)
     {
-        var names = (parsed.GetValue(_drop) ?? []).Distinct().ToList();
-        var dropAll = parsed.GetValue(_dropAll);
+        var names = (parsed.GetValue(_dropUserOption) ?? []).Distinct().ToList();
+        var dropAll = parsed.GetValue(_dropAllUsersOption);
         if (dropAll && names.Count > 0)
         {
             throw new CommandException(
@@ -79,44 +79,51 @@ internal sealed class RestoreUserOptions
             if (NewAdminToken is not null)
             {
                 backup.RevokeCertificates(name: null, now.ToUnixTimeMilliseconds());
-                ClusterRestore.ChangeUsers(backup, ReplaceAll(users, NewAdminToken), now);
+                ClusterRestore.ApplyUserChanges(backup, CreateReplaceAllUsersCommands(users, NewAdminToken), now);
                 return [];
             }
 
             var unknown = DroppedUsers.Except(users.Select(user => user.Name)).ToList();
             unknown.ForEach(name => backup.RevokeCertificates(name, now.ToUnixTimeMilliseconds()));
-            ClusterRestore.ChangeUsers(backup, DroppedUsers.Except(unknown).Select(Drop), now);
+            ClusterRestore.ApplyUserChanges(backup, DroppedUsers.Except(unknown).Select(CreateDropUserCommand), now);
             return unknown;
         }
 
         /// <summary>Returns the commands that replace all users with the new admin.</summary>
-        private static List<SetAccessCommand> ReplaceAll(IReadOnlyList<AccessUser> users, string token)
+        private static List<SetAccessCommand> CreateReplaceAllUsersCommands(
+            IReadOnlyList<AccessUser> users,
+            string token
+        )
         {
             // An admin must exist at every step, so one is dropped only after the new one was added. The others go
             // first, which frees capacity.
             var digest = SHA256.HashData(Encoding.UTF8.GetBytes(token));
             var lastAdmin = users.FirstOrDefault(user => user.IsAdmin)?.Name;
-            var commands = users.Select(user => user.Name).Where(name => name != lastAdmin).Select(Drop).ToList();
+            var commands = users
+                .Select(user => user.Name)
+                .Where(name => name != lastAdmin)
+                .Select(CreateDropUserCommand)
+                .ToList();
             if (lastAdmin == NewAdminName)
             {
                 // The user from an earlier restore is dropped, too. An update would leave its certificates valid.
-                commands.Add(AddAdmin(InterimAdminName, digest: default));
-                commands.Add(Drop(NewAdminName));
+                commands.Add(CreateAddAdminCommand(InterimAdminName, digest: default));
+                commands.Add(CreateDropUserCommand(NewAdminName));
                 lastAdmin = InterimAdminName;
             }
 
-            commands.Add(AddAdmin(NewAdminName, digest));
+            commands.Add(CreateAddAdminCommand(NewAdminName, digest));
             if (lastAdmin is not null)
             {
-                commands.Add(Drop(lastAdmin));
+                commands.Add(CreateDropUserCommand(lastAdmin));
             }
 
             return commands;
         }
 
-        private static SetAccessCommand AddAdmin(string name, ReadOnlyMemory<byte> digest) =>
+        private static SetAccessCommand CreateAddAdminCommand(string name, ReadOnlyMemory<byte> digest) =>
             new(name, digest, [new AccessRule(Permission.Admin, "")]);
 
-        private static SetAccessCommand Drop(string name) => new(name, TokenHash: default, Rules: []);
+        private static SetAccessCommand CreateDropUserCommand(string name) => new(name, TokenHash: default, Rules: []);
     }
 }

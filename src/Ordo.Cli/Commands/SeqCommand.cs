@@ -15,19 +15,19 @@ internal static class SeqCommand
     public static CliCommand Create() =>
         new("seq", "Lists, creates, shows, changes and removes sequences.", "ordo seq ls", "ordo seq show invoices")
         {
-            CreateList(),
+            CreateListCommand(),
             CreateCreateCommand(),
-            CreateShow(),
-            CreateSet(),
-            CreateRelease(),
-            CreateRemove(),
-            RegisterCommands.CreateRegister(),
-            RegisterCommands.CreateVoid(),
-            RegisterCommands.CreateClose(),
-            RegisterCommands.CreateCheck(),
+            CreateShowCommand(),
+            CreateSetCommand(),
+            CreateReleaseCommand(),
+            CreateRemoveCommand(),
+            RegisterCommands.CreateRegisterCommand(),
+            RegisterCommands.CreateVoidNumberCommand(),
+            RegisterCommands.CreateClosePeriodCommand(),
+            RegisterCommands.CreateCheckCommand(),
         };
 
-    private static CliCommand CreateList()
+    private static CliCommand CreateListCommand()
     {
         var servers = ServerOption.Create();
         var json = CliOptions.JsonOption();
@@ -117,7 +117,7 @@ internal static class SeqCommand
         };
         command.SetAction(parsed =>
         {
-            var (first, starts) = ParseStarts(parsed.GetValue(start) ?? []);
+            var (first, starts) = ParseStartIds(parsed.GetValue(start) ?? []);
             (string Name, object? Value)[] fields =
             [
                 ("start", first),
@@ -141,7 +141,7 @@ internal static class SeqCommand
                 : response.TryGetProperty("format", out _)
                     ? "; one of this name was removed, whose numbers come again unless --start leaves them out"
                 : $"; the one that was removed would have gone on with {next}";
-            response.Print(
+            response.PrintAsJsonOrText(
                 parsed.GetValue(json),
                 status == CreatedStatusCode ? $"created {sequence}{removalHint}" : $"exists {sequence}"
             );
@@ -149,7 +149,7 @@ internal static class SeqCommand
         return command;
     }
 
-    private static CliCommand CreateShow()
+    private static CliCommand CreateShowCommand()
     {
         var name = CreateNameArgument();
         var local = new Option<bool>("--local")
@@ -208,7 +208,7 @@ internal static class SeqCommand
         return command;
     }
 
-    private static CliCommand CreateSet()
+    private static CliCommand CreateSetCommand()
     {
         var name = CreateNameArgument();
         var retention = DurationOption.ForKeyRetention(
@@ -251,7 +251,7 @@ internal static class SeqCommand
                         }
                     );
                 var from = changed.GetArrayItems("formats").LastOrDefault().GetDisplayText("from");
-                changed.Print(
+                changed.PrintAsJsonOrText(
                     parsed.GetValue(json),
                     $"{sequence} prints {newFormat}{(from == "-" ? "" : $" from {from} on")}"
                 );
@@ -266,7 +266,7 @@ internal static class SeqCommand
                         Body = $"{{\"keyRetentionMs\":{retentionMs}}}",
                     }
                 );
-            response.Print(
+            response.PrintAsJsonOrText(
                 parsed.GetValue(json),
                 $"{sequence} keeps new keys for {DurationOption.Format(retentionMs)}"
             );
@@ -274,9 +274,9 @@ internal static class SeqCommand
         return command;
     }
 
-    private static CliCommand CreateRelease()
+    private static CliCommand CreateReleaseCommand()
     {
-        var options = new ReleaseOptions();
+        var options = new FenceReleaseOptions();
         var servers = ServerOption.Create();
         var command = new CliCommand(
             "release",
@@ -321,11 +321,13 @@ internal static class SeqCommand
                     }
                 );
                 var released = above > 0 || release.LastUsedNumbers.Count > 0 ? FindSequence(client, name) : null;
-                Console.Out.WriteLine(ReleaseOptions.Describe(release, existed, exists: released is not null));
+                Console.Out.WriteLine(
+                    FenceReleaseOptions.FormatReleaseResult(release, existed, exists: released is not null)
+                );
                 if (released is { } sequence)
                 {
                     var periods = sequence.GetArrayItems("periods");
-                    ReleaseWarning.WriteIfTooLow(
+                    FenceReleaseWarning.WriteIfBelowLastIssuedNumber(
                         release,
                         sequence.GetRequiredInt64("last"),
                         sequence.GetRequiredInt64("step"),
@@ -344,13 +346,13 @@ internal static class SeqCommand
         {
             return client.Send(new ApiRequest("GET", $"/v1/sequences/{name}"));
         }
-        catch (RequestRejectedException rejection) when (rejection.Code == "sequence-not-found")
+        catch (RequestRejectedException rejection) when (rejection.ErrorCode == "sequence-not-found")
         {
             return null;
         }
     }
 
-    private static CliCommand CreateRemove() =>
+    private static CliCommand CreateRemoveCommand() =>
         RemoveCliCommand.Create(
             "sequence",
             "its keys",
@@ -377,7 +379,7 @@ internal static class SeqCommand
         };
 
     /// <summary>Reads starts such as 1000 and 2026=1236.</summary>
-    private static (long? First, Dictionary<string, long> ByPeriod) ParseStarts(string[] starts)
+    private static (long? First, Dictionary<string, long> ByPeriod) ParseStartIds(string[] starts)
     {
         long? first = null;
         var byPeriod = new Dictionary<string, long>();

@@ -146,7 +146,7 @@ internal static class ServeCommand
                 return await ServerProcess.RunAsync(options, onListening, ParentWatcher.Watch(isChild));
             }
 
-            PrintConfiguration(configuration.GetEffectiveValues(), json);
+            PrintConfiguration(configuration.GetEffectiveSettings(), json);
             return 0;
         }
         catch (ConfigurationException failure)
@@ -173,7 +173,7 @@ internal static class ServeCommand
             )
         );
 
-    private static void PrintConfiguration(IReadOnlyList<EffectiveValue> values, bool json)
+    private static void PrintConfiguration(IReadOnlyList<EffectiveSetting> values, bool json)
     {
         if (json)
         {

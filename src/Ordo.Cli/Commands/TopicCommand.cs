@@ -21,12 +21,12 @@ internal static class TopicCommand
         {
             TopicPublishCommand.Create(),
             TopicReadCommand.Create(),
-            CreateList(),
+            CreateListCommand(),
             CreateCreateCommand(),
-            CreateShow(),
-            CreateSet(),
-            CreateMove(),
-            CreateSkip(),
+            CreateShowCommand(),
+            CreateSetCommand(),
+            CreateMoveConsumerCommand(),
+            CreateSkipMessageCommand(),
             RemoveCliCommand.Create(
                 "topic",
                 "its messages",
@@ -36,7 +36,7 @@ internal static class TopicCommand
             ),
         };
 
-    private static CliCommand CreateList()
+    private static CliCommand CreateListCommand()
     {
         var servers = ServerOption.Create();
         var json = CliOptions.JsonOption();
@@ -102,12 +102,15 @@ internal static class TopicCommand
                     new ApiRequest("PUT", $"/v1/topics/{topic}") { Body = retention.ToRequestBody(parsed) },
                     out var status
                 );
-            response.Print(parsed.GetValue(json), $"{(status == CreatedStatusCode ? "created" : "exists")} {topic}");
+            response.PrintAsJsonOrText(
+                parsed.GetValue(json),
+                $"{(status == CreatedStatusCode ? "created" : "exists")} {topic}"
+            );
         });
         return command;
     }
 
-    private static CliCommand CreateSet()
+    private static CliCommand CreateSetCommand()
     {
         var (name, retention, servers, json) = (
             CreateNameArgument(),
@@ -145,7 +148,7 @@ internal static class TopicCommand
         return command;
     }
 
-    private static CliCommand CreateShow()
+    private static CliCommand CreateShowCommand()
     {
         var (name, servers, json) = (CreateNameArgument(), ServerOption.Create(), CliOptions.JsonOption());
         var command = new CliCommand(
@@ -167,7 +170,7 @@ internal static class TopicCommand
         return command;
     }
 
-    private static CliCommand CreateMove()
+    private static CliCommand CreateMoveConsumerCommand()
     {
         var (name, consumer, offset) = (
             CreateNameArgument(),
@@ -199,7 +202,7 @@ internal static class TopicCommand
                         ? new ApiRequest("DELETE", path)
                         : new ApiRequest("PUT", path) { Body = $"{{\"next\":{next}}}" }
                 );
-            response.Print(
+            response.PrintAsJsonOrText(
                 parsed.GetValue(json),
                 next == 0 ? $"forgot {consumerName}" : $"{consumerName} goes on with {next}"
             );
@@ -207,7 +210,7 @@ internal static class TopicCommand
         return command;
     }
 
-    private static CliCommand CreateSkip()
+    private static CliCommand CreateSkipMessageCommand()
     {
         var (name, offset, servers, json) = (
             CreateNameArgument(),
@@ -232,7 +235,7 @@ internal static class TopicCommand
             var response = parsed
                 .CreateClient(servers)
                 .Send(new ApiRequest("POST", $"/v1/topics/{parsed.GetRequiredValue(name)}/messages/{skipped}/skip"));
-            response.Print(parsed.GetValue(json), $"replicas leave out {skipped}");
+            response.PrintAsJsonOrText(parsed.GetValue(json), $"replicas leave out {skipped}");
         });
         return command;
     }

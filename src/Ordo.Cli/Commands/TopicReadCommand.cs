@@ -24,7 +24,7 @@ internal static class TopicReadCommand
                 "The offset to begin with, or the 'cursor' that --json printed with a message. Unlike an offset, "
                 + "a cursor is rejected if the topic was recreated or restored. Default: the first retained message.",
             HelpName = "OFFSET|CURSOR",
-            CustomParser = CliOptions.CreateValidatingParser(ValidateFrom),
+            CustomParser = CliOptions.CreateValidatingParser(ValidateFromOption),
         };
         var follow = new Option<bool>("--follow")
         {
@@ -62,7 +62,7 @@ internal static class TopicReadCommand
                 parsed.GetValue(consumer),
                 parsed.GetValue(json)
             );
-            Read(parsed.CreateClient(servers), options, parsed.GetValue(from));
+            ReadAndPrintMessages(parsed.CreateClient(servers), options, parsed.GetValue(from));
         });
         return command;
     }
@@ -70,7 +70,7 @@ internal static class TopicReadCommand
     /// <summary>
     /// Reads page by page. Each request says where it goes on, so it does not matter which member answers it.
     /// </summary>
-    private static void Read(ApiClient client, ReadOptions options, string? from)
+    private static void ReadAndPrintMessages(ApiClient client, ReadOptions options, string? from)
     {
         var topic = GetTopic(client, options.Topic, waitForTopic: options.Follow && from is null or "1");
         var last = topic.GetRequiredInt64("last");
@@ -84,7 +84,7 @@ internal static class TopicReadCommand
         var (hasRead, isDone) = (false, false);
         while (!isDone)
         {
-            if (Send(client, request, retryIfUnavailable: options.Follow && hasRead) is not { } page)
+            if (TrySendRequest(client, request, retryIfUnavailable: options.Follow && hasRead) is not { } page)
             {
                 continue;
             }
@@ -110,12 +110,12 @@ internal static class TopicReadCommand
             try
             {
                 var request = new ApiRequest("GET", $"/v1/topics/{name}");
-                if (Send(client, request, retryIfUnavailable: !isFirstAttempt) is { } topic)
+                if (TrySendRequest(client, request, retryIfUnavailable: !isFirstAttempt) is { } topic)
                 {
                     return topic;
                 }
             }
-            catch (RequestRejectedException rejected) when (waitForTopic && rejected.Code == "topic-not-found")
+            catch (RequestRejectedException rejected) when (waitForTopic && rejected.ErrorCode == "topic-not-found")
             {
                 if (isFirstAttempt)
                 {
@@ -127,7 +127,7 @@ internal static class TopicReadCommand
         }
     }
 
-    private static string? ValidateFrom(string? text)
+    private static string? ValidateFromOption(string? text)
     {
         var isValid = text?.Split('-') switch
         {
@@ -142,7 +142,7 @@ internal static class TopicReadCommand
     }
 
     /// <summary>Sends a request; null when no member answered and another attempt is due.</summary>
-    private static JsonElement? Send(ApiClient client, ApiRequest request, bool retryIfUnavailable)
+    private static JsonElement? TrySendRequest(ApiClient client, ApiRequest request, bool retryIfUnavailable)
     {
         try
         {

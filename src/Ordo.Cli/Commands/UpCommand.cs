@@ -126,7 +126,7 @@ internal static class UpCommand
             StandardError.WriteLine($"stopping; the data stays in {Path.GetDirectoryName(folder.ConfigPath)}")
         );
         var commandLine = folder.CreateMemberCommandLine();
-        using var loggers = ServerLogging.Create(LogLevel.Warning);
+        using var loggers = ServerLogging.CreateLoggerFactory(LogLevel.Warning);
         await using var traces = processes
             ? null
             : TraceExporter.Start(LoadMemberOptions(folder, folder.Cluster.Members[0]));

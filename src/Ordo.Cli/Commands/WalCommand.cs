@@ -33,12 +33,12 @@ internal static class WalCommand
             json,
         };
         command.SetAction(parsed =>
-            Print(parsed.GetRequiredValue(path), parsed.GetValue(limit) ?? long.MaxValue, parsed.GetValue(json))
+            PrintLog(parsed.GetRequiredValue(path), parsed.GetValue(limit) ?? long.MaxValue, parsed.GetValue(json))
         );
         return command;
     }
 
-    private static int Print(string path, long limit, bool json)
+    private static int PrintLog(string path, long limit, bool json)
     {
         var file = File.Exists(path) ? Path.GetFileName(path) : null;
         var directory = file is null ? path : Path.GetDirectoryName(Path.GetFullPath(path))!;
@@ -57,7 +57,7 @@ internal static class WalCommand
         foreach (var item in items)
         {
             hasItems = true;
-            if (item is RecordItem && ++records > limit)
+            if (item is ScannedRecord && ++records > limit)
             {
                 break;
             }

@@ -8,15 +8,17 @@ namespace Ordo.Cli.Demo;
 /// <remarks>
 /// All of them end when this is ended, when there is no room for more ids, and as soon as one of them gets none.
 /// </remarks>
-internal sealed class DemoCallers(DemoState state, CancellationTokenSource stopSource)
+internal sealed class DemoCallers(DemoStatistics state, CancellationTokenSource stopSource)
 {
     private static readonly TimeSpan RequestInterval = TimeSpan.FromMilliseconds(2);
 
     /// <summary>Completes when all have ended; fails with what the first got instead of an id.</summary>
     public Task RunAsync(IEnumerable<Func<Task<long>>> callers) =>
-        Task.WhenAll(callers.Select((next, caller) => Task.Run(() => CallAsync(caller, next), CancellationToken.None)));
+        Task.WhenAll(
+            callers.Select((next, caller) => Task.Run(() => RunCallerAsync(caller, next), CancellationToken.None))
+        );
 
-    private async Task CallAsync(int caller, Func<Task<long>> next)
+    private async Task RunCallerAsync(int caller, Func<Task<long>> next)
     {
         try
         {

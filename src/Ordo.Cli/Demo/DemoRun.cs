@@ -10,7 +10,7 @@ namespace Ordo.Cli.Demo;
 internal sealed record DemoPlan(int KillCount, TimeSpan KillInterval);
 
 /// <param name="Violation">What is wrong with the ids; null when each came once and none is missing.</param>
-internal sealed record DemoResult(int IdCount, IReadOnlyList<FailoverResult> Kills, string? Violation);
+internal sealed record DemoResult(int IdCount, IReadOnlyList<FailoverResult> Failovers, string? Violation);
 
 /// <summary>
 /// A cluster whose leader is killed again and again while callers take ids through the client library, as programs do.
@@ -28,7 +28,7 @@ internal sealed class DemoRun(
     private const string SequenceName = "demo";
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(2);
-    private static readonly TimeSpan FrameInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RenderInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>
@@ -37,8 +37,8 @@ internal sealed class DemoRun(
     /// </summary>
     private static readonly TimeSpan FailoverTimeout = TimeSpan.FromSeconds(60);
 
-    private readonly DemoState _state = new(new SampleRecorder(MaxIds, CallerCount), CallerCount);
-    private readonly List<FailoverResult> _kills = [];
+    private readonly DemoStatistics _state = new(new SampleRecorder(MaxIds, CallerCount), CallerCount);
+    private readonly List<FailoverResult> _failovers = [];
     private volatile ClusterInfo? _clusterInfo;
     private volatile ClusterFileMember? _killedMember;
 
@@ -73,7 +73,7 @@ internal sealed class DemoRun(
             .Select(_ => new OrdoClient(new OrdoClientOptions { Endpoints = endpoints, Timeout = FailoverTimeout }))
             .ToList();
         using var scenario = CancellationTokenSource.CreateLinkedTokenSource(stop, stopSource.Token);
-        var monitorTask = MonitorAsync(observer);
+        var monitorTask = MonitorAndRenderClusterAsync(observer);
         var callersTask = new DemoCallers(_state, stopSource).RunAsync(
             Enumerable.Range(0, CallerCount).Select(caller => CreateCaller(clients[caller % MemberCount]))
         );
@@ -93,12 +93,12 @@ internal sealed class DemoRun(
 
         await Task.WhenAll(monitorTask, callersTask);
         await Task.WhenAll(clients.Select(client => client.DisposeAsync().AsTask()));
-        if (_state.IsFull)
+        if (_state.IsRecorderFull)
         {
             ReportEvent($"it ends here: no more than {MaxIds} ids are kept");
         }
 
-        return new DemoResult(_state.IdCount, _kills, _state.FindViolation());
+        return new DemoResult(_state.IdCount, _failovers, _state.FindMissingOrDuplicateId());
     }
 
     private static Func<Task<long>> CreateCaller(OrdoClient client)
@@ -126,7 +126,7 @@ internal sealed class DemoRun(
         var victim = await WaitForLeaderAsync(excludedId: 0, stop);
         _state.ResetWaitTimes();
         _killedMember = victim;
-        await cluster.KillAsync(victim);
+        await cluster.KillMemberAsync(victim);
         var killedAt = Stopwatch.GetTimestamp();
         ReportEvent($"member {victim.Id}, the leader, was killed (SIGKILL)");
         var leader = await WaitForLeaderAsync(excludedId: victim.Id, stop);
@@ -140,16 +140,16 @@ internal sealed class DemoRun(
         cluster.StartMember(victim);
         _killedMember = null;
         var startedAt = Stopwatch.GetTimestamp();
-        await cluster.WaitUntilReadyAsync(victim, stop);
+        await cluster.WaitUntilMemberReadyAsync(victim, stop);
         var recoveryTime = Stopwatch.GetElapsedTime(startedAt);
         ReportEvent($"member {victim.Id} was started again and is ready after {recoveryTime.TotalMilliseconds:F0} ms");
-        _kills.Add(new FailoverResult(victim.Id, failoverTime, longestWait, leader.Id, recoveryTime));
+        _failovers.Add(new FailoverResult(victim.Id, failoverTime, longestWait, leader.Id, recoveryTime));
     }
 
     /// <summary>Waits until every caller has received an ID. A caller that times out cancels the wait.</summary>
     private async Task WaitUntilAllCallersAreServedAsync(long since, CancellationToken stop)
     {
-        while (!_state.AllWereServedSince(since))
+        while (!_state.AllCallersWereServedSince(since))
         {
             await Task.Delay(PollInterval, stop);
         }
@@ -173,7 +173,7 @@ internal sealed class DemoRun(
     }
 
     /// <summary>Looks at the cluster and draws it, until the end; when it cannot, that is the end.</summary>
-    private async Task MonitorAsync(OrdoClient observer)
+    private async Task MonitorAndRenderClusterAsync(OrdoClient observer)
     {
         var (ids, sampledAt, rate) = (0, Stopwatch.GetTimestamp(), 0.0);
         try
@@ -191,7 +191,7 @@ internal sealed class DemoRun(
                 }
 
                 view.Render(_state, rate, [.. cluster.Members.Select(ToDemoMember)]);
-                await Task.Delay(_killedMember is null ? FrameInterval : PollInterval, CancellationToken.None);
+                await Task.Delay(_killedMember is null ? RenderInterval : PollInterval, CancellationToken.None);
             }
         }
         finally

@@ -8,7 +8,7 @@ namespace Ordo.Cli.Demo;
 /// </summary>
 internal sealed class LiveDemoView : IDemoView
 {
-    private const int MaxLines = 11; // What fits below the table of three members.
+    private const int MaxEventLines = 11; // What fits below the table of three members.
     private const int MaxColumns = 79;
 
     private readonly Lock _lock = new();
@@ -16,14 +16,14 @@ internal sealed class LiveDemoView : IDemoView
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _displayTask;
     private IRenderable _frame = new Text("starting three members");
-    private LiveDisplayContext? _context;
+    private LiveDisplayContext? _displayContext;
 
     public LiveDemoView() =>
         _displayTask = AnsiConsole
             .Live(_frame)
             .StartAsync(context =>
             {
-                _context = context;
+                _displayContext = context;
                 return _completion.Task;
             });
 
@@ -32,19 +32,19 @@ internal sealed class LiveDemoView : IDemoView
         lock (_lock)
         {
             _eventLines.Enqueue(PlainDemoView.FormatEvent(elapsed, message));
-            if (_eventLines.Count > MaxLines)
+            if (_eventLines.Count > MaxEventLines)
             {
                 _eventLines.Dequeue();
             }
         }
     }
 
-    public void Render(DemoState state, double rate, IReadOnlyList<DemoMember> members)
+    public void Render(DemoStatistics state, double rate, IReadOnlyList<DemoMember> members)
     {
         lock (_lock)
         {
             _frame = BuildFrame(state, rate, members, _eventLines);
-            _context?.UpdateTarget(_frame);
+            _displayContext?.UpdateTarget(_frame);
         }
     }
 
@@ -55,7 +55,7 @@ internal sealed class LiveDemoView : IDemoView
     }
 
     public static IRenderable BuildFrame(
-        DemoState state,
+        DemoStatistics state,
         double rate,
         IReadOnlyList<DemoMember> members,
         IEnumerable<string> eventLines

@@ -23,15 +23,15 @@ internal sealed class LocalCluster(
     public async Task RunAsync(CancellationToken stop)
     {
         using var monitorCancellation = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        var started = new List<(ClusterFileMember Member, StartAttempt Attempt)>();
+        var started = new List<(ClusterFileMember Member, MemberStartAttempt Attempt)>();
         foreach (var member in members)
         {
-            started.Add((member, await StartAsync(member)));
+            started.Add((member, await StartMemberAsync(member)));
         }
 
         reporter.OnStarted([.. started.Select(entry => (entry.Member, entry.Attempt.RunningMember?.ProcessId ?? 0))]);
         var ready = startupMonitor.RunAsync(monitorCancellation.Token);
-        await Task.WhenAll(started.Select(entry => SuperviseAsync(entry.Member, entry.Attempt, stop)));
+        await Task.WhenAll(started.Select(entry => SuperviseMemberAsync(entry.Member, entry.Attempt, stop)));
         await monitorCancellation.CancelAsync();
         await ready;
         await Task.WhenAll(
@@ -49,26 +49,30 @@ internal sealed class LocalCluster(
         }
     }
 
-    private async Task<StartAttempt> StartAsync(ClusterFileMember member)
+    private async Task<MemberStartAttempt> StartMemberAsync(ClusterFileMember member)
     {
         var startedAt = Stopwatch.GetTimestamp();
         try
         {
             var run = await start(member);
             _runningMembers[member.Id] = run;
-            return new StartAttempt(run, run.Completion, startedAt);
+            return new MemberStartAttempt(run, run.Completion, startedAt);
         }
         catch (LocalMemberStartException failure)
         {
-            return new StartAttempt(null, Task.FromResult<string?>(failure.Message), startedAt);
+            return new MemberStartAttempt(null, Task.FromResult<string?>(failure.Message), startedAt);
         }
     }
 
     /// <summary>Returns when the member has ended for good, or when all shall stop.</summary>
-    private async Task SuperviseAsync(ClusterFileMember member, StartAttempt attempt, CancellationToken stop)
+    private async Task SuperviseMemberAsync(
+        ClusterFileMember member,
+        MemberStartAttempt attempt,
+        CancellationToken stop
+    )
     {
         var backoff = new RestartBackoff();
-        while (await WaitForExitAsync(attempt, stop) is { } reason)
+        while (await WaitForMemberExitAsync(attempt, stop) is { } reason)
         {
             if (_runningMembers.TryRemove(member.Id, out var exited))
             {
@@ -83,7 +87,7 @@ internal sealed class LocalCluster(
                 return;
             }
 
-            attempt = await StartAsync(member);
+            attempt = await StartMemberAsync(member);
             if (attempt.RunningMember is { } run)
             {
                 reporter.OnMemberRestarted(member, run.ProcessId);
@@ -92,7 +96,7 @@ internal sealed class LocalCluster(
     }
 
     /// <summary>Why the member ended; null when all shall stop.</summary>
-    private static async Task<string?> WaitForExitAsync(StartAttempt attempt, CancellationToken stop)
+    private static async Task<string?> WaitForMemberExitAsync(MemberStartAttempt attempt, CancellationToken stop)
     {
         var stopped = Task.Delay(Timeout.Infinite, stop);
         if (await Task.WhenAny(attempt.Completion, stopped) == stopped)
@@ -116,5 +120,5 @@ internal sealed class LocalCluster(
     }
 
     /// <summary>A member's latest start, which may have failed.</summary>
-    private sealed record StartAttempt(IRunningMember? RunningMember, Task<string?> Completion, long StartedAt);
+    private sealed record MemberStartAttempt(IRunningMember? RunningMember, Task<string?> Completion, long StartedAt);
 }

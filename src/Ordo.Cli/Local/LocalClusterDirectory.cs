@@ -55,7 +55,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             }
 
             var disk = PosixDisk.CreateDirectory(directory);
-            return OpenLocked(disk, path, members, basePort, voters, etcd, StorageLock.Acquire(disk));
+            return OpenUnderLock(disk, path, members, basePort, voters, etcd, StorageLock.Acquire(disk));
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -72,7 +72,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
 
     public void Dispose() => storageLock.Dispose();
 
-    private static LocalClusterDirectory OpenLocked(
+    private static LocalClusterDirectory OpenUnderLock(
         PosixDisk disk,
         string path,
         int? members,
@@ -85,7 +85,9 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         try
         {
             if (
-                Directory.EnumerateDirectories(Path.GetDirectoryName(path)!).FirstOrDefault(PendingRestore.ExistsIn) is
+                Directory
+                    .EnumerateDirectories(Path.GetDirectoryName(path)!)
+                    .FirstOrDefault(PendingRestore.ExistsInDirectory) is
                 { } unfinished
             )
             {
@@ -96,7 +98,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             if (cluster is not null && DiffersFromOptions(cluster, members, basePort) && WasNeverStarted(path, cluster))
             {
                 ClusterPorts.EnsureFree(CreateClusterFile(members, basePort).Members);
-                Remove(path, cluster);
+                DeleteClusterFiles(path, cluster);
                 cluster = null;
             }
 
@@ -151,7 +153,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             return !opened.Identity.HasStarted;
         });
 
-    private static void Remove(string path, ClusterFile cluster)
+    private static void DeleteClusterFiles(string path, ClusterFile cluster)
     {
         File.Delete(path);
         foreach (var member in cluster.Members)

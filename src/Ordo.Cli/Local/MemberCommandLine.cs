@@ -12,12 +12,12 @@ internal sealed class MemberCommandLine(
 )
 {
     /// <summary>Starts the member as a child, whose output goes to standard error; a quiet one shows nothing.</summary>
-    public ChildProcess Start(ClusterFileMember member, bool isQuiet) =>
+    public ChildProcess StartProcess(ClusterFileMember member, bool isQuiet) =>
         ChildProcess.Start(
             shouldBootstrap ? [.. GetArguments(member), "--bootstrap"] : GetArguments(member),
             Console.Error.WriteLine,
             isQuiet,
-            ConfigureRuntime
+            SetRuntimeEnvironmentVariables
         );
 
     /// <summary>The line that starts the member again, as it is typed in a shell.</summary>
@@ -27,9 +27,9 @@ internal sealed class MemberCommandLine(
             .. GetArguments(member),
         ]);
 
-    private void ConfigureRuntime(IDictionary<string, string?> environment)
+    private void SetRuntimeEnvironmentVariables(IDictionary<string, string?> environment)
     {
-        ChildRuntimeSettings.Apply(environment, memberCount);
+        ChildRuntimeSettings.ApplyToEnvironment(environment, memberCount);
         if (usesEtcd)
         {
             // Their time goes into a gRPC call for each batch, and some slow seconds at the start lose them no

@@ -32,7 +32,7 @@ internal sealed class MemberProcess : IRunningMember
     {
         try
         {
-            return new MemberProcess(commandLine.Start(member, isQuiet), isQuiet);
+            return new MemberProcess(commandLine.StartProcess(member, isQuiet), isQuiet);
         }
         catch (CommandException failure)
         {

@@ -41,7 +41,7 @@ internal sealed class TemporaryCluster(LocalClusterDirectory folder) : IAsyncDis
                 cluster.StartMember(member);
             }
 
-            await Task.WhenAll(cluster.Members.Select(member => cluster.WaitUntilReadyAsync(member, stop)));
+            await Task.WhenAll(cluster.Members.Select(member => cluster.WaitUntilMemberReadyAsync(member, stop)));
             return cluster;
         }
         catch
@@ -70,7 +70,7 @@ internal sealed class TemporaryCluster(LocalClusterDirectory folder) : IAsyncDis
     }
 
     /// <summary>Kills a member's process, as a crash does, and waits until it is gone.</summary>
-    public async Task KillAsync(ClusterFileMember member)
+    public async Task KillMemberAsync(ClusterFileMember member)
     {
         _processes.TryRemove(member.Id, out var process);
         await process!.KillAsync();
@@ -78,7 +78,7 @@ internal sealed class TemporaryCluster(LocalClusterDirectory folder) : IAsyncDis
     }
 
     /// <summary>Asks a member's process to end, and waits until it has.</summary>
-    public async Task StopAsync(ClusterFileMember member)
+    public async Task StopMemberAsync(ClusterFileMember member)
     {
         _processes.TryRemove(member.Id, out var process);
         await process!.StopAsync();
@@ -87,7 +87,7 @@ internal sealed class TemporaryCluster(LocalClusterDirectory folder) : IAsyncDis
 
     /// <summary>Waits until a member that was started says that it is ready.</summary>
     /// <exception cref="CommandException">It has ended, or takes too long.</exception>
-    public async Task WaitUntilReadyAsync(ClusterFileMember member, CancellationToken stop)
+    public async Task WaitUntilMemberReadyAsync(ClusterFileMember member, CancellationToken stop)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
         timeout.CancelAfter(ReadyTimeout);

@@ -33,7 +33,7 @@ internal sealed class RegisterArchiver(ApiClient client, IReadOnlyList<ApiServer
             catch (RequestRejectedException rejection)
             {
                 File.Delete(file);
-                if (rejection.Code != "register-changed")
+                if (rejection.ErrorCode != "register-changed")
                 {
                     throw;
                 }

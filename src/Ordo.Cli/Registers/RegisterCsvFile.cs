@@ -30,7 +30,7 @@ internal static class RegisterCsvFile
         );
 
     /// <summary>Reads the register by a temporary file: it may be larger than memory is to spare.</summary>
-    public static async Task ReadAsync(
+    public static async Task DownloadAndReadRowsAsync(
         IReadOnlyList<ApiServer> servers,
         string sequence,
         string query,

@@ -15,7 +15,7 @@ internal sealed class RegisterReconciliation
 {
     private static readonly string[] Separators = [",", ";", "\t"];
 
-    private readonly Dictionary<string, int> _issued = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, int> _issuedNumbers = new(StringComparer.Ordinal);
     private readonly List<RegisterDiscrepancy> _differences = [];
 
     public IReadOnlyList<RegisterDiscrepancy> Differences => _differences;
@@ -44,7 +44,7 @@ internal sealed class RegisterReconciliation
                     .Where(number => number.Any(char.IsAsciiDigit))
             )
             {
-                _issued[number] = _issued.GetValueOrDefault(number) + 1;
+                _issuedNumbers[number] = _issuedNumbers.GetValueOrDefault(number) + 1;
             }
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or InvalidDataException)
@@ -53,11 +53,11 @@ internal sealed class RegisterReconciliation
         }
     }
 
-    public void Compare(RegisterCsvRow line)
+    public void CompareRow(RegisterCsvRow line)
     {
         NumberCount++;
         VoidCount += line.IsVoid ? 1 : 0;
-        var occurrences = _issued.Remove(line.Number, out var count) ? count : 0;
+        var occurrences = _issuedNumbers.Remove(line.Number, out var count) ? count : 0;
         var description = (line.IsVoid, occurrences) switch
         {
             (true, 0) or (false, 1) => null,
@@ -76,7 +76,7 @@ internal sealed class RegisterReconciliation
     /// given.
     /// </summary>
     /// <param name="periodFilter">The only period that was compared; null for all.</param>
-    public void Finish(JsonElement sequence, string? periodFilter)
+    public void ClassifyUnmatchedNumbers(JsonElement sequence, string? periodFilter)
     {
         var rule = PeriodRule.Parse(
             sequence.GetDisplayText("period") is not "-" and var kind ? kind : null,
@@ -93,7 +93,7 @@ internal sealed class RegisterReconciliation
                 period =>
                     (Start: period.GetRequiredInt64("start"), FirstRetainedId: period.GetRequiredInt64("keptFrom"))
             );
-        foreach (var number in _issued.Keys.Order(StringComparer.Ordinal))
+        foreach (var number in _issuedNumbers.Keys.Order(StringComparer.Ordinal))
         {
             var (period, id) = formats
                 .Select(format =>

@@ -22,7 +22,7 @@ internal sealed class LineBatchReader(Stream input, int maxLines)
     {
         while (true)
         {
-            var length = MeasureCompleteLines(out lineCount);
+            var length = GetCompleteLinesLength(out lineCount);
             var isEndOfStream = length == 0 && !FillBuffer();
             if (isEndOfStream && _start < _end)
             {
@@ -38,7 +38,7 @@ internal sealed class LineBatchReader(Stream input, int maxLines)
     }
 
     /// <summary>The length of the whole lines that are there, up to the limits; one line may be longer.</summary>
-    private int MeasureCompleteLines(out int lineCount)
+    private int GetCompleteLinesLength(out int lineCount)
     {
         var buffered = _buffer.AsSpan(_start, _end - _start);
         var length = 0;

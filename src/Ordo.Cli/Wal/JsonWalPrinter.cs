@@ -8,15 +8,15 @@ namespace Ordo.Cli.Wal;
 /// <summary>One JSON object for each item, one per line.</summary>
 internal sealed class JsonWalPrinter(TextWriter output) : WalPrinter
 {
-    protected override void WriteSegment(SegmentItem segment) => WriteItem("segment", segment, json =>
+    protected override void WriteSegment(ScannedSegment segment) => WriteItem("segment", segment, json =>
         {
             json.WriteString("identity", segment.Identity.ToString());
-            json.WriteNumber("generation", segment.Generation);
+            json.WriteNumber("generation", segment.SegmentGeneration);
             json.WriteNumber("firstRecord", segment.FirstRecordNumber);
             json.WriteNumber("bytes", segment.SegmentBytes);
         });
 
-    protected override void WriteRecord(RecordItem record, LogRecord content) => WriteItem("record", record, json =>
+    protected override void WriteRecord(ScannedRecord record, LogRecord content) => WriteItem("record", record, json =>
         {
             json.WriteNumber("number", record.RecordNumber);
             json.WriteNumber("lastFlushedRecord", record.LastFlushedRecordNumber);
@@ -34,13 +34,13 @@ internal sealed class JsonWalPrinter(TextWriter output) : WalPrinter
             json.WriteEndArray();
         });
 
-    protected override void WriteSeal(RecordItem record) => WriteItem("seal", record, json =>
+    protected override void WriteTailMarker(ScannedRecord record) => WriteItem("seal", record, json =>
         {
             json.WriteNumber("number", record.RecordNumber);
             json.WriteNumber("lastFlushedRecord", record.LastFlushedRecordNumber);
         });
 
-    protected override void WriteUnknownRecord(RecordItem record) => WriteItem("unknown", record, json =>
+    protected override void WriteUnknownRecord(ScannedRecord record) => WriteItem("unknown", record, json =>
         {
             json.WriteNumber("number", record.RecordNumber);
             json.WriteNumber("bytes", record.Payload.Length);

@@ -8,13 +8,13 @@ namespace Ordo.Cli.Wal;
 /// <summary>One line for each segment, record and entry, each set in below what it belongs to.</summary>
 internal sealed class TextWalPrinter(TextWriter output) : WalPrinter
 {
-    protected override void WriteSegment(SegmentItem segment) =>
+    protected override void WriteSegment(ScannedSegment segment) =>
         output.WriteLine(
-            $"segment {segment.FileName}: {segment.Identity}, generation {segment.Generation}, first record {segment.FirstRecordNumber}, "
+            $"segment {segment.FileName}: {segment.Identity}, generation {segment.SegmentGeneration}, first record {segment.FirstRecordNumber}, "
                 + $"{segment.SegmentBytes} bytes"
         );
 
-    protected override void WriteRecord(RecordItem record, LogRecord content)
+    protected override void WriteRecord(ScannedRecord record, LogRecord content)
     {
         var entries = content.Batch.Entries.Length == 1 ? "entry" : "entries";
         output.WriteLine(
@@ -28,12 +28,12 @@ internal sealed class TextWalPrinter(TextWriter output) : WalPrinter
         }
     }
 
-    protected override void WriteSeal(RecordItem record) =>
+    protected override void WriteTailMarker(ScannedRecord record) =>
         output.WriteLine(
             $"  record {record.RecordNumber} at {record.Offset}: the seal behind record {record.LastFlushedRecordNumber}"
         );
 
-    protected override void WriteUnknownRecord(RecordItem record) =>
+    protected override void WriteUnknownRecord(ScannedRecord record) =>
         output.WriteLine(
             $"  record {record.RecordNumber} at {record.Offset}: {record.Payload.Length} bytes that make no sense to this version"
         );

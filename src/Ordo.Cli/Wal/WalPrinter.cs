@@ -16,16 +16,16 @@ internal abstract partial class WalPrinter
     {
         switch (item)
         {
-            case SegmentItem segment:
+            case ScannedSegment segment:
                 WriteSegment(segment);
                 break;
-            case RecordItem { Payload.IsEmpty: true } seal:
-                WriteSeal(seal);
+            case ScannedRecord { Payload.IsEmpty: true } seal:
+                WriteTailMarker(seal);
                 break;
-            case RecordItem record when LogRecord.TryRead(record.Payload) is { } content:
+            case ScannedRecord record when LogRecord.TryRead(record.Payload) is { } content:
                 WriteRecord(record, content);
                 break;
-            case RecordItem record:
+            case ScannedRecord record:
                 WriteUnknownRecord(record);
                 break;
             case LogEndItem end:
@@ -37,15 +37,15 @@ internal abstract partial class WalPrinter
         }
     }
 
-    protected abstract void WriteSegment(SegmentItem segment);
+    protected abstract void WriteSegment(ScannedSegment segment);
 
-    protected abstract void WriteRecord(RecordItem record, LogRecord content);
+    protected abstract void WriteRecord(ScannedRecord record, LogRecord content);
 
     /// <summary>An empty record, which says that the one before it was flushed.</summary>
-    protected abstract void WriteSeal(RecordItem record);
+    protected abstract void WriteTailMarker(ScannedRecord record);
 
     /// <summary>A whole record that makes no sense to this version.</summary>
-    protected abstract void WriteUnknownRecord(RecordItem record);
+    protected abstract void WriteUnknownRecord(ScannedRecord record);
 
     protected abstract void WriteEnd(LogEndItem end);
 

@@ -36,8 +36,8 @@ internal sealed class IdWatchLoop(
         {
             while (true)
             {
-                await RequestAsync(status, stop);
-                await PauseAsync(status, stop);
+                await RequestIdsAsync(status, stop);
+                await DelayBetweenRequestsAsync(status, stop);
             }
         }
         catch (OrdoCanceledException canceled)
@@ -50,7 +50,7 @@ internal sealed class IdWatchLoop(
         }
     }
 
-    private async Task RequestAsync(ProgressLine status, CancellationToken stop)
+    private async Task RequestIdsAsync(ProgressLine status, CancellationToken stop)
     {
         _requestedAt = clock.GetTimestamp();
         try
@@ -64,7 +64,7 @@ internal sealed class IdWatchLoop(
                 ShowStatus(status, clock.GetElapsedTime(_requestedAt));
             }
 
-            Print(await request, status);
+            PrintIds(await request, status);
         }
         catch (CommandException failure) when (statistics.IdCount > 0)
         {
@@ -75,7 +75,7 @@ internal sealed class IdWatchLoop(
         }
     }
 
-    private async Task PauseAsync(ProgressLine status, CancellationToken stop)
+    private async Task DelayBetweenRequestsAsync(ProgressLine status, CancellationToken stop)
     {
         var remaining = options.Interval;
         while (remaining > TimeSpan.Zero)
@@ -91,7 +91,7 @@ internal sealed class IdWatchLoop(
     {
         try
         {
-            Print(await canceled.Outcome.WaitAsync(FinalResponseTimeout, clock), status);
+            PrintIds(await canceled.Outcome.WaitAsync(FinalResponseTimeout, clock), status);
         }
         catch (Exception failure) when (failure is OrdoException or TimeoutException)
         {
@@ -111,7 +111,7 @@ internal sealed class IdWatchLoop(
         }
     }
 
-    private void Print(in IdRange ids, ProgressLine status)
+    private void PrintIds(in IdRange ids, ProgressLine status)
     {
         var latency = clock.GetElapsedTime(_requestedAt);
         statistics.RecordResponse(ids, latency);

@@ -13,8 +13,8 @@ internal sealed class WatchStatistics(TimeProvider clock)
     private static readonly TimeSpan RateWindow = TimeSpan.FromSeconds(1);
 
     private readonly long _startedAt = clock.GetTimestamp();
-    private readonly Queue<(long Timestamp, int Ids)> _recent = new();
-    private int _recentIds;
+    private readonly Queue<(long Timestamp, int Ids)> _recentSamples = new();
+    private int _recentIdCount;
     private TimeSpan _totalLatency;
     private long _responseCount;
 
@@ -36,7 +36,7 @@ internal sealed class WatchStatistics(TimeProvider clock)
         {
             DropExpiredSamples();
             var window = Math.Clamp(Elapsed.TotalSeconds, 0.001, RateWindow.TotalSeconds);
-            return _recentIds / window;
+            return _recentIdCount / window;
         }
     }
 
@@ -49,8 +49,8 @@ internal sealed class WatchStatistics(TimeProvider clock)
         _responseCount++;
         MaxLatency = latency > MaxLatency ? latency : MaxLatency;
         StallCount += latency > StallThreshold ? 1 : 0;
-        _recent.Enqueue((clock.GetTimestamp(), ids.Count));
-        _recentIds += ids.Count;
+        _recentSamples.Enqueue((clock.GetTimestamp(), ids.Count));
+        _recentIdCount += ids.Count;
         DropExpiredSamples();
     }
 
@@ -60,10 +60,10 @@ internal sealed class WatchStatistics(TimeProvider clock)
 
     private void DropExpiredSamples()
     {
-        while (_recent.TryPeek(out var oldest) && clock.GetElapsedTime(oldest.Timestamp) > RateWindow)
+        while (_recentSamples.TryPeek(out var oldest) && clock.GetElapsedTime(oldest.Timestamp) > RateWindow)
         {
-            _recentIds -= oldest.Ids;
-            _recent.Dequeue();
+            _recentIdCount -= oldest.Ids;
+            _recentSamples.Dequeue();
         }
     }
 }

@@ -92,7 +92,7 @@ internal sealed class MemberChannel : IDisposable
                 ? new MemberCallException(StatusCode.DeadlineExceeded, "The call took longer than it may.", failure)
                 : new MemberCallException(failure);
             error =
-                sendTracker.Complete() && !error.IsHttp2RefusedStream
+                sendTracker.CompleteAndCheckIfSent() && !error.IsHttp2RefusedStream
                     ? error
                     : new MemberCallException(error.StatusCode, error.Message, error) { WasSent = false };
             throw wasCanceled && cancellationToken.IsCancellationRequested

@@ -56,7 +56,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     /// <summary>
     /// What a member said of itself whose cluster is not formed; null when the last attempt found none such.
     /// </summary>
-    public DescribeReply? BootstrappingReply { get; private set; }
+    public DescribeReply? BootstrappingMemberReply { get; private set; }
 
     /// <summary>
     /// Set once no member may be used: the members listed belong to several clusters, or to another one than named.
@@ -66,7 +66,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     /// <summary>
     /// Set while no member is trusted: their certificates, or what this program trusts, must change first.
     /// </summary>
-    public OrdoException? TrustError { get; private set; }
+    public OrdoException? CertificateTrustError { get; private set; }
 
     /// <summary>
     /// Whether a member may be tried within a moment; false when all that are known have just failed.
@@ -102,7 +102,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
 
             if (_connectTask is null or { IsCompleted: true })
             {
-                _connectTask = DetachedContext.RunAsync(ConnectAsync);
+                _connectTask = DetachedExecutionContext.RunAsync(ConnectAsync);
             }
 
             return new ValueTask<MemberConnection?>(_connectTask);
@@ -154,7 +154,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     /// <summary>Closes the connection. One that is being made closes itself.</summary>
     public void Close()
     {
-        if (DetachCurrent() is { } connection)
+        if (DetachCurrentConnection() is { } connection)
         {
             connection.Channel.Dispose();
         }
@@ -173,13 +173,13 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
             await connectTask.ConfigureAwait(false); // It gives null when it is closed.
         }
 
-        if (DetachCurrent() is { } connection)
+        if (DetachCurrentConnection() is { } connection)
         {
             connection.Channel.Dispose();
         }
     }
 
-    private MemberConnection? DetachCurrent()
+    private MemberConnection? DetachCurrentConnection()
     {
         lock (_lock) // A connection that is made at this moment is either seen here, or sees that the client is closed.
         {
@@ -221,17 +221,17 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     {
         var channel = new MemberChannel(address, _settings);
         MemberConnection? connection = null;
-        BootstrappingReply = null;
+        BootstrappingMemberReply = null;
         try
         {
-            var description = await DescribeAsync(channel, _settings.ConnectTimeout).ConfigureAwait(false);
+            var description = await DescribeClusterAsync(channel, _settings.ConnectTimeout).ConfigureAwait(false);
             if (await ValidateMemberAsync(address, description).ConfigureAwait(false) is { } reason)
             {
                 RecordConnectFailure(address, reason);
                 return null;
             }
 
-            return connection = Activate(new MemberConnection(address, channel), description);
+            return connection = ActivateConnection(new MemberConnection(address, channel), description);
         }
         catch (MemberCallException failure)
         {
@@ -257,7 +257,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     {
         if (!Guid.TryParse(description.ClusterId, out var clusterId))
         {
-            BootstrappingReply = description;
+            BootstrappingMemberReply = description;
             return "its cluster is not formed yet.";
         }
 
@@ -276,7 +276,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
             ?? $"{FormatAddress(address)} is a member of cluster {clusterId}, not of {_clusterId}.";
         lock (_lock)
         {
-            _selector.Exclude(address, reason);
+            _selector.ExcludeMember(address, reason);
             if (_selector.AllExcludedReason is { } exclusionReason)
             {
                 ClusterMismatchError ??= new OrdoRejectedException(
@@ -322,7 +322,8 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         using var channel = new MemberChannel(address, _settings);
         try
         {
-            var description = await DescribeAsync(channel, _settings.ClusterIdCheckTimeout).ConfigureAwait(false);
+            var description = await DescribeClusterAsync(channel, _settings.ClusterIdCheckTimeout)
+                .ConfigureAwait(false);
             return (address, Guid.TryParse(description.ClusterId, out var clusterId) ? clusterId : null);
         }
         catch (MemberCallException)
@@ -331,7 +332,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
     }
 
-    private MemberConnection? Activate(MemberConnection connection, DescribeReply description)
+    private MemberConnection? ActivateConnection(MemberConnection connection, DescribeReply description)
     {
         lock (_lock)
         {
@@ -369,7 +370,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
             LastFailure = reason.StartsWith(FormatAddress(address), StringComparison.Ordinal)
                 ? reason
                 : $"{FormatAddress(address)}: {reason}";
-            TrustError =
+            CertificateTrustError =
                 _selector.AreAllUntrusted && isUnauthenticated
                     ? new OrdoRejectedException(OrdoErrorCode.AccessDenied, LastFailure)
                 : _selector.AreAllUntrusted
@@ -382,7 +383,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         LogUnreachable(FormatAddress(address), reason);
     }
 
-    private Task<DescribeReply> DescribeAsync(MemberChannel channel, TimeSpan timeout) =>
+    private Task<DescribeReply> DescribeClusterAsync(MemberChannel channel, TimeSpan timeout) =>
         channel.CallAsync(UnaryCallInvoker.DescribeRpc, new DescribeRequest(), timeout, _closingToken);
 
     private static string FormatAddress(Uri address) => address.GetLeftPart(UriPartial.Authority);

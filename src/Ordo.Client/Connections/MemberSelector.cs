@@ -9,31 +9,31 @@ internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
     private static readonly TimeSpan InitialBackoff = TimeSpan.FromMilliseconds(20);
 
     // In a row: behind a name that stands for several members, one of them may have a certificate of its own.
-    private const int UntrustedThreshold = 3;
+    private const int TrustFailureThreshold = 3;
 
     // After a lost connection: all clients of a member that died see it in the same instant.
     private static readonly TimeSpan MaxReconnectJitter = TimeSpan.FromMilliseconds(20);
 
-    private readonly Dictionary<Uri, MemberHealth> _entries = [];
+    private readonly Dictionary<Uri, MemberHealth> _healthByAddress = [];
     private TimeSpan _reconnectNotBefore;
 
     /// <summary>Why no member can be used any more, in one sentence; null while one can.</summary>
     public string? AllExcludedReason =>
-        _entries.Count > 0 && _entries.Values.All(entry => entry.ExclusionReason is not null)
-            ? _entries.Values.First().ExclusionReason
+        _healthByAddress.Count > 0 && _healthByAddress.Values.All(entry => entry.ExclusionReason is not null)
+            ? _healthByAddress.Values.First().ExclusionReason
             : null;
 
     /// <summary>
     /// Whether the last attempts at all usable members ended in TLS: that does not pass while a caller waits.
     /// </summary>
     public bool AreAllUntrusted =>
-        _entries
+        _healthByAddress
             .Values.Where(entry => entry.ExclusionReason is null)
-            .All(entry => entry.ConsecutiveTrustFailures >= UntrustedThreshold);
+            .All(entry => entry.ConsecutiveTrustFailures >= TrustFailureThreshold);
 
-    public IEnumerable<Uri> Addresses => _entries.Keys;
+    public IEnumerable<Uri> Addresses => _healthByAddress.Keys;
 
-    public void Add(Uri address) => _entries.TryAdd(address, new MemberHealth());
+    public void Add(Uri address) => _healthByAddress.TryAdd(address, new MemberHealth());
 
     /// <summary>The member to try next and how long to wait before that; null when none may be used.</summary>
     public (Uri Address, TimeSpan Delay)? SelectNext(TimeSpan now)
@@ -42,7 +42,7 @@ internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
         var earliest = TimeSpan.MaxValue;
         var tieCount = 0;
         var earliestAllowed = _reconnectNotBefore > now ? _reconnectNotBefore : now;
-        foreach (var (address, entry) in _entries)
+        foreach (var (address, entry) in _healthByAddress)
         {
             var availableAt = entry.NextAttemptAt > earliestAllowed ? entry.NextAttemptAt : earliestAllowed;
             if (entry.ExclusionReason is not null || availableAt > earliest)
@@ -66,7 +66,7 @@ internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
     /// </summary>
     public void RecordSuccess(Uri address)
     {
-        var entry = _entries[address];
+        var entry = _healthByAddress[address];
         entry.ConsecutiveFailures = 0;
         entry.NextAttemptAt = default;
     }
@@ -83,7 +83,7 @@ internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
     /// <summary>The member could not be reached, or left requests without an answer.</summary>
     public void RecordFailure(Uri address, TimeSpan now, bool isUntrusted = false)
     {
-        var entry = _entries[address];
+        var entry = _healthByAddress[address];
         var backoffMs = Math.Min(
             InitialBackoff.TotalMilliseconds * Math.Pow(2, Math.Min(entry.ConsecutiveFailures, 20)),
             maxBackoff.TotalMilliseconds
@@ -96,7 +96,7 @@ internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
     }
 
     /// <summary>The member belongs to another cluster: it is never used again.</summary>
-    public void Exclude(Uri address, string reason) => _entries[address].ExclusionReason = reason;
+    public void ExcludeMember(Uri address, string reason) => _healthByAddress[address].ExclusionReason = reason;
 
     private sealed class MemberHealth
     {

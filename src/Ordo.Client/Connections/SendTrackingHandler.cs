@@ -33,7 +33,8 @@ internal sealed class SendTrackingHandler(HttpMessageHandler innerHandler) : Del
         private int _state;
 
         /// <summary>Ends the call, and says whether its request was taken; from here on it is not.</summary>
-        public bool Complete() => Interlocked.CompareExchange(ref _state, CompletedState, comparand: 0) == SentState;
+        public bool CompleteAndCheckIfSent() =>
+            Interlocked.CompareExchange(ref _state, CompletedState, comparand: 0) == SentState;
 
         /// <summary>Notes that a connection takes the request; false when the call has ended before.</summary>
         public bool TryMarkSent() => Interlocked.CompareExchange(ref _state, SentState, comparand: 0) != CompletedState;

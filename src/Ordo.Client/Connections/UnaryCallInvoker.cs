@@ -25,7 +25,7 @@ internal sealed class UnaryCallInvoker(
     public TimeSpan DefaultDeadline => settings.Elapsed + settings.Timeout;
 
     /// <summary>A read, which may be asked any number of times.</summary>
-    public async Task<TReply> ReadAsync<TRequest, TReply>(
+    public async Task<TReply> InvokeReadAsync<TRequest, TReply>(
         UnaryRpc<TRequest, TReply> method,
         TRequest request,
         CancellationToken cancellationToken
@@ -39,7 +39,7 @@ internal sealed class UnaryCallInvoker(
     /// <summary>
     /// The cluster as a member describes it; that none answers is told as soon as all that are known have failed.
     /// </summary>
-    public async Task<DescribeReply> DescribeFailFastAsync(CancellationToken cancellationToken)
+    public async Task<DescribeReply> DescribeClusterFailFastAsync(CancellationToken cancellationToken)
     {
         ObjectDisposedException.ThrowIf(closingToken.IsCancellationRequested, typeof(OrdoClient));
         return await InvokeAsync(
@@ -53,7 +53,7 @@ internal sealed class UnaryCallInvoker(
             .ConfigureAwait(false);
     }
 
-    public async Task<TReply?> ReadOrDefaultAsync<TRequest, TReply>(
+    public async Task<TReply?> InvokeReadOrDefaultAsync<TRequest, TReply>(
         UnaryRpc<TRequest, TReply> method,
         TRequest request,
         CancellationToken cancellationToken
@@ -62,7 +62,7 @@ internal sealed class UnaryCallInvoker(
     {
         try
         {
-            return await ReadAsync(method, request, cancellationToken).ConfigureAwait(false);
+            return await InvokeReadAsync(method, request, cancellationToken).ConfigureAwait(false);
         }
         catch (OrdoRejectedException rejection)
             when (rejection.ErrorCode
@@ -136,7 +136,7 @@ internal sealed class UnaryCallInvoker(
             throw new OrdoUnavailableException(
                 closingToken.IsCancellationRequested
                     ? "The client was closed before the call began."
-                    : $"Other calls were not done {TimeoutPhrase}, and this one waited for them.",
+                    : $"Other calls were not done {TimeoutMessageText}, and this one waited for them.",
                 canceled
             );
         }
@@ -183,7 +183,7 @@ internal sealed class UnaryCallInvoker(
         return await TryGetConnectionAsync(deadline, waitForReady: true, cancellationToken).ConfigureAwait(false);
     }
 
-    private string TimeoutPhrase => $"within {settings.Timeout.TotalSeconds:0.###} s";
+    private string TimeoutMessageText => $"within {settings.Timeout.TotalSeconds:0.###} s";
 
     private TimeSpan GetRemainingTime(TimeSpan deadline)
     {
@@ -206,7 +206,7 @@ internal sealed class UnaryCallInvoker(
                 .ConfigureAwait(false);
             if (connection is null)
             {
-                if (connections.BootstrappingReply is TReply bootstrappingReply)
+                if (connections.BootstrappingMemberReply is TReply bootstrappingReply)
                 {
                     return bootstrappingReply; // To Describe, that is an answer; nothing else can be asked of such a member.
                 }
@@ -255,7 +255,9 @@ internal sealed class UnaryCallInvoker(
         var remaining = GetRemainingTime(deadline);
         if (remaining == TimeSpan.Zero)
         {
-            throw new OrdoUnavailableException($"No member answered {TimeoutPhrase}. Last: {connections.LastFailure}");
+            throw new OrdoUnavailableException(
+                $"No member answered {TimeoutMessageText}. Last: {connections.LastFailure}"
+            );
         }
 
         if (!waitForReady && !connections.CanConnectNow)
@@ -270,7 +272,9 @@ internal sealed class UnaryCallInvoker(
                 .AsTask()
                 .WaitAsync(remaining, settings.Clock, cancellationToken)
                 .ConfigureAwait(false);
-            return connection is null && (connections.ClusterMismatchError ?? connections.TrustError) is { } fatalError
+            return
+                connection is null
+                && (connections.ClusterMismatchError ?? connections.CertificateTrustError) is { } fatalError
                 ? throw fatalError
                 : connection;
         }

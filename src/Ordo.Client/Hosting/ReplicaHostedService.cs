@@ -23,7 +23,7 @@ internal sealed partial class ReplicaHostedService<TState>(Replica<TState> repli
     /// <summary>Waits for a limited time, because the quorum may depend on hosts that start after this one.</summary>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
-        _joinTask = DetachedContext.RunAsync(() => JoinAsync(_stopSource.Token));
+        _joinTask = DetachedExecutionContext.RunAsync(() => JoinAsync(_stopSource.Token));
         try
         {
             await _joined.Task.WaitAsync(options.StartTimeout, cancellationToken).ConfigureAwait(false);

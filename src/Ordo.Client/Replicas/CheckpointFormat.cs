@@ -29,10 +29,11 @@ internal sealed class CheckpointFormat<TState>
 
     /// <summary>Creates a checkpoint, and verifies that decoding it restores an equal state.</summary>
     /// <exception cref="NotSupportedException">The state cannot be saved, or it would not be restored.</exception>
-    public byte[] Encode(TState state, IEnumerable<StoredResult> results) => Combine(EncodeState(state), results);
+    public byte[] Encode(TState state, IEnumerable<StoredResult> results) =>
+        CombineStateAndResults(EncodeState(state), results);
 
     /// <summary>Creates a checkpoint from the output of <see cref="EncodeState"/>.</summary>
-    public static byte[] Combine(byte[] state, IEnumerable<StoredResult> results) =>
+    public static byte[] CombineStateAndResults(byte[] state, IEnumerable<StoredResult> results) =>
         [.. JsonSerializer.SerializeToUtf8Bytes(results), Separator, .. state];
 
     /// <summary>Serializes a state, and verifies that a checkpoint with these bytes restores an equal state.</summary>
@@ -40,7 +41,7 @@ internal sealed class CheckpointFormat<TState>
     public byte[] EncodeState(TState state)
     {
         var data = _serializer.Serialize(state);
-        if (FieldComparer.FindStateDifference(state, Decode(Combine(data, [])).State) is { } difference)
+        if (FieldComparer.FindStateDifference(state, Decode(CombineStateAndResults(data, [])).State) is { } difference)
         {
             throw new NotSupportedException(
                 $"A checkpoint would lose state: after restoring it, {difference}. Make the serializer restore this "

@@ -60,7 +60,11 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
     /// </summary>
     /// <param name="lastMessage">The last message that the state covers.</param>
     /// <param name="encode">Creates a verified checkpoint, or throws.</param>
-    public async Task SaveAsync(TopicMessage lastMessage, Func<byte[]> encode, CancellationToken cancellationToken)
+    public async Task SaveCheckpointAsync(
+        TopicMessage lastMessage,
+        Func<byte[]> encode,
+        CancellationToken cancellationToken
+    )
     {
         var offset = lastMessage.Offset;
         try

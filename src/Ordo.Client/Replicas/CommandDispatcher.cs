@@ -29,7 +29,7 @@ internal abstract class CommandDispatcher<TState>
     /// <exception cref="JsonException">
     /// The command was written by a program that this one does not understand.
     /// </exception>
-    public abstract object? Deserialize(ReadOnlySpan<byte> json, JsonSerializerOptions options);
+    public abstract object? DeserializeCommand(ReadOnlySpan<byte> json, JsonSerializerOptions options);
 
     public abstract object? Apply(TState state, object? command);
 
@@ -37,12 +37,12 @@ internal abstract class CommandDispatcher<TState>
 
     /// <summary>Serializes a command, and verifies that the replicas will read the same data.</summary>
     /// <exception cref="ArgumentException">The JSON would lose data. The message names the field.</exception>
-    public byte[] Serialize<TCommand>(TCommand command, JsonSerializerOptions options)
+    public byte[] SerializeCommand<TCommand>(TCommand command, JsonSerializerOptions options)
     {
         var json = JsonSerializer.SerializeToUtf8Bytes(command, options);
         if (
             command is not null
-            && FieldComparer.FindCommandDifference(command, Deserialize(json, options)) is { } difference
+            && FieldComparer.FindCommandDifference(command, DeserializeCommand(json, options)) is { } difference
         )
         {
             throw new ArgumentException(
@@ -60,7 +60,7 @@ internal abstract class CommandDispatcher<TState>
     {
         public override Type ResultType => typeof(TResult);
 
-        public override object? Deserialize(ReadOnlySpan<byte> json, JsonSerializerOptions options) =>
+        public override object? DeserializeCommand(ReadOnlySpan<byte> json, JsonSerializerOptions options) =>
             JsonSerializer.Deserialize<TCommand>(json, options);
 
         public override object? Apply(TState state, object? command) =>

@@ -19,13 +19,13 @@ internal sealed partial class Replica<TState>(
 ) : IReplica<TState>, IHealthCheck
     where TState : class, new()
 {
-    private const string CommandTypePrefix = "application/json; id="; // Behind it the submitter's name for the command, by which it knows it again.
+    private const string CommandContentTypePrefix = "application/json; id="; // Behind it the submitter's name for the command, by which it knows it again.
 
     /// <summary>
     /// The type of a command with an idempotency key, followed by the key's hash. It does not name the submitter,
     /// because the cluster accepts a retry only if the whole message is the same.
     /// </summary>
-    private const string KeyedCommandTypePrefix = "application/json; key=";
+    private const string KeyedCommandContentTypePrefix = "application/json; key=";
 
     /// <summary>How long one command may take before the replica counts as stuck.</summary>
     private const long MaxApplyMs = 10_000;
@@ -53,7 +53,7 @@ internal sealed partial class Replica<TState>(
     private volatile Stall? _stall;
 
     /// <summary>What this copy cannot take: the command at a place, or where it is to begin; and why.</summary>
-    private sealed record Stall(TopicCursor Cursor, bool IsAtLoad, Exception Cause);
+    private sealed record Stall(TopicCursor Cursor, bool OccurredWhileLoading, Exception Cause);
 
     public ITopic Topic => topic;
 
@@ -86,7 +86,7 @@ internal sealed partial class Replica<TState>(
     )
     {
         var result = HealthCheckResult.Healthy($"The replica of {topic.Name} is running.");
-        if (FindFault() is var (description, cause))
+        if (FindHealthProblem() is var (description, cause))
         {
             result = new HealthCheckResult(context.Registration.FailureStatus, description, cause);
         }
@@ -107,7 +107,7 @@ internal sealed partial class Replica<TState>(
         if (_runTask.IsCompleted)
         {
             _registry?.Add(this);
-            _runTask = DetachedContext.RunAsync(() => RunAsync(_stopSource.Token));
+            _runTask = DetachedExecutionContext.RunAsync(() => RunAsync(_stopSource.Token));
         }
 
         try
@@ -115,7 +115,9 @@ internal sealed partial class Replica<TState>(
             await SyncAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (OrdoException failure)
-            when (failure is OrdoRejectedException or OrdoUnavailableException && _stall is { IsAtLoad: false } stall)
+            when (failure is OrdoRejectedException or OrdoUnavailableException
+                && _stall is { OccurredWhileLoading: false } stall
+            )
         {
             await WaitUntilAppliedAsync(stall.Cursor with { Offset = stall.Cursor.Offset - 1 })
                 .WaitAsync(cancellationToken)
@@ -140,7 +142,7 @@ internal sealed partial class Replica<TState>(
     )
     {
         ClientLimits.CheckIdempotencyKey(idempotencyKey);
-        var json = _dispatcher.Serialize(command, options.JsonOptions);
+        var json = _dispatcher.SerializeCommand(command, options.JsonOptions);
         var submitTask = idempotencyKey is null
             ? SubmitWithoutKeyAsync(json, cancellationToken)
             : SubmitWithKeyAsync(json, idempotencyKey, cancellationToken);
@@ -172,7 +174,7 @@ internal sealed partial class Replica<TState>(
         );
     }
 
-    private (string Description, Exception? Cause)? FindFault()
+    private (string Description, Exception? Cause)? FindHealthProblem()
     {
         if (_stall is { } stall)
         {
@@ -245,7 +247,7 @@ internal sealed partial class Replica<TState>(
     )
     {
         var offset = await topic
-            .PublishAsync(json, KeyedCommandTypePrefix + keyHash, idempotencyKey, cancellationToken)
+            .PublishAsync(json, KeyedCommandContentTypePrefix + keyHash, idempotencyKey, cancellationToken)
             .ConfigureAwait(false);
         Exception? failure = null;
         try
@@ -289,7 +291,7 @@ internal sealed partial class Replica<TState>(
         {
             ThrowIfCannotSubmit(); // This follows the registration, so that a later stop also ends this wait.
             await topic
-                .PublishAsync(json, CommandTypePrefix + id, cancellationToken: cancellationToken)
+                .PublishAsync(json, CommandContentTypePrefix + id, cancellationToken: cancellationToken)
                 .ConfigureAwait(false);
             return await applied.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
@@ -319,7 +321,7 @@ internal sealed partial class Replica<TState>(
             {
                 if (_state is null)
                 {
-                    await LoadAsync(cancellationToken).ConfigureAwait(false);
+                    await LoadLatestCheckpointAsync(cancellationToken).ConfigureAwait(false);
                 }
                 else if (_failure is not null)
                 {
@@ -373,7 +375,7 @@ internal sealed partial class Replica<TState>(
     }
 
     /// <summary>Takes over the newest checkpoint, or begins with nothing.</summary>
-    private async Task LoadAsync(CancellationToken cancellationToken)
+    private async Task LoadLatestCheckpointAsync(CancellationToken cancellationToken)
     {
         var topicInfo = await topic.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
         if (topicInfo is null)
@@ -400,7 +402,7 @@ internal sealed partial class Replica<TState>(
         }
         catch (NotSupportedException failure)
         {
-            EnterStall(new Stall(cursor, IsAtLoad: true, failure));
+            EnterStall(new Stall(cursor, OccurredWhileLoading: true, failure));
             throw CreateStallException(_stall!);
         }
 
@@ -427,7 +429,11 @@ internal sealed partial class Replica<TState>(
 
         if (
             _stall is { } stall
-            && (stall.IsAtLoad || stall.Cursor.TopicId != cursor.TopicId || stall.Cursor.Offset < cursor.Offset)
+            && (
+                stall.OccurredWhileLoading
+                || stall.Cursor.TopicId != cursor.TopicId
+                || stall.Cursor.Offset < cursor.Offset
+            )
         )
         {
             _stall = null; // It was about something that this copy need not take any more.
@@ -457,7 +463,7 @@ internal sealed partial class Replica<TState>(
             if (isDue)
             {
                 await _checkpointScheduler
-                    .SaveAsync(message, () => EncodeCheckpoint(verifiedState), cancellationToken)
+                    .SaveCheckpointAsync(message, () => EncodeCheckpoint(verifiedState), cancellationToken)
                     .ConfigureAwait(false);
             }
         }
@@ -472,7 +478,7 @@ internal sealed partial class Replica<TState>(
         Volatile.Write(ref _applyingSinceMs, Environment.TickCount64);
         try
         {
-            var command = _dispatcher.Deserialize(message.Data.Span, options.JsonOptions);
+            var command = _dispatcher.DeserializeCommand(message.Data.Span, options.JsonOptions);
             lock (_lock)
             {
                 var state = _state!;
@@ -483,9 +489,9 @@ internal sealed partial class Replica<TState>(
                     verifiedState = _checkpointFormat.EncodeState(state);
                 }
 
-                if (message.ContentType.StartsWith(KeyedCommandTypePrefix, StringComparison.Ordinal))
+                if (message.ContentType.StartsWith(KeyedCommandContentTypePrefix, StringComparison.Ordinal))
                 {
-                    _results.Add(message.Offset, message.ContentType[KeyedCommandTypePrefix.Length..], result);
+                    _results.Add(message.Offset, message.ContentType[KeyedCommandContentTypePrefix.Length..], result);
                 }
 
                 (_state, _cursor) = (state, message.NextCursor);
@@ -496,7 +502,9 @@ internal sealed partial class Replica<TState>(
         catch (Exception failure)
 #pragma warning restore CA1031
         {
-            EnterStall(new Stall(new TopicCursor(message.Offset, message.TopicId), IsAtLoad: false, failure));
+            EnterStall(
+                new Stall(new TopicCursor(message.Offset, message.TopicId), OccurredWhileLoading: false, failure)
+            );
             return false;
         }
         finally
@@ -505,8 +513,8 @@ internal sealed partial class Replica<TState>(
         }
 
         if (
-            message.ContentType.StartsWith(CommandTypePrefix, StringComparison.Ordinal)
-            && _pendingCommands.TryGetValue(message.ContentType[CommandTypePrefix.Length..], out var applied)
+            message.ContentType.StartsWith(CommandContentTypePrefix, StringComparison.Ordinal)
+            && _pendingCommands.TryGetValue(message.ContentType[CommandContentTypePrefix.Length..], out var applied)
         )
         {
             applied.TrySetResult(result);
@@ -545,7 +553,7 @@ internal sealed partial class Replica<TState>(
     private byte[] EncodeCheckpoint(byte[]? verifiedState) =>
         verifiedState is null
             ? _checkpointFormat.Encode(_state!, _results.All)
-            : CheckpointFormat<TState>.Combine(verifiedState, _results.All);
+            : CheckpointFormat<TState>.CombineStateAndResults(verifiedState, _results.All);
 
     /// <summary>Completes when the message at a place is applied.</summary>
     private Task WaitUntilAppliedAsync(TopicCursor cursor)
@@ -562,7 +570,7 @@ internal sealed partial class Replica<TState>(
             }
 
             ObjectDisposedException.ThrowIf(_stopSource.IsCancellationRequested, this);
-            if (_stall is { } stall && (stall.IsAtLoad || stall.Cursor.Offset <= cursor.Offset))
+            if (_stall is { } stall && (stall.OccurredWhileLoading || stall.Cursor.Offset <= cursor.Offset))
             {
                 return Task.FromException(CreateStallException(stall));
             }
@@ -610,7 +618,7 @@ internal sealed partial class Replica<TState>(
         new(OrdoErrorCode.InvalidRequest, FormatStall(stall), stall.Cause);
 
     private string FormatStall(Stall stall) =>
-        stall.IsAtLoad
+        stall.OccurredWhileLoading
             ? $"The replica of {topic.Name} cannot begin at offset {stall.Cursor.Offset} with this version of {typeof(TState).Name}: {stall.Cause.Message}"
             : $"The replica of {topic.Name} stands still at offset {stall.Cursor.Offset}: {stall.Cause.Message} Run a version that can apply it; or, if no replica has applied it, skip it (ordo topic skip {topic.Name} {stall.Cursor.Offset}).";
 

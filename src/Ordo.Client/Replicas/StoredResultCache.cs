@@ -24,18 +24,18 @@ internal sealed class StoredResultCache(Func<FieldSerializer> createSerializer, 
     private const int MaxBytes = 8 * 1024 * 1024;
 
     private readonly Lazy<FieldSerializer> _serializer = new(createSerializer);
-    private readonly Queue<StoredResult> _oldestFirst = new();
+    private readonly Queue<StoredResult> _resultsOldestFirst = new();
     private readonly Dictionary<long, StoredResult> _byOffset = [];
     private readonly Dictionary<string, (int PinCount, StoredResult? Result)> _pins = [];
-    private long _bytes;
+    private long _totalBytes;
 
-    public IEnumerable<StoredResult> All => _oldestFirst;
+    public IEnumerable<StoredResult> All => _resultsOldestFirst;
 
     public void Load(IEnumerable<StoredResult> results)
     {
-        _oldestFirst.Clear();
+        _resultsOldestFirst.Clear();
         _byOffset.Clear();
-        _bytes = 0;
+        _totalBytes = 0;
         foreach (var result in results)
         {
             Add(result);
@@ -116,14 +116,14 @@ internal sealed class StoredResultCache(Func<FieldSerializer> createSerializer, 
 
     private void Add(StoredResult result)
     {
-        _oldestFirst.Enqueue(result);
+        _resultsOldestFirst.Enqueue(result);
         _byOffset[result.Offset] = result;
-        _bytes += result.Data?.Length ?? 0;
-        while (_oldestFirst.Count > maxCount || (_bytes > MaxBytes && _oldestFirst.Count > 1))
+        _totalBytes += result.Data?.Length ?? 0;
+        while (_resultsOldestFirst.Count > maxCount || (_totalBytes > MaxBytes && _resultsOldestFirst.Count > 1))
         {
-            var oldest = _oldestFirst.Dequeue();
+            var oldest = _resultsOldestFirst.Dequeue();
             _byOffset.Remove(oldest.Offset);
-            _bytes -= oldest.Data?.Length ?? 0;
+            _totalBytes -= oldest.Data?.Length ?? 0;
         }
     }
 }

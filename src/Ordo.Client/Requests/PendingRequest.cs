@@ -13,12 +13,12 @@ namespace Ordo.Client.Requests;
 /// </remarks>
 internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRange>, IValueTaskSource<long>
 {
-    private ManualResetValueTaskSourceCore<IdRange> _source = new() { RunContinuationsAsynchronously = true };
+    private ManualResetValueTaskSourceCore<IdRange> _completionSource = new() { RunContinuationsAsynchronously = true };
     private CancellationTokenRegistration _cancellationRegistration;
     private TaskCompletionSource<IdRange>? _abandonedOutcome;
 
-    public string Name { get; private set; } = "";
-    public int Count { get; private set; }
+    public string SequenceOrTopicName { get; private set; } = "";
+    public int RequestedCount { get; private set; }
     public string? IdempotencyKey { get; private set; }
     public bool MustExist { get; private set; }
 
@@ -28,7 +28,7 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
     public IMessage? Payload { get; private set; }
 
     /// <summary>What is not known while its outcome is not.</summary>
-    public string PossibleEffectText =>
+    public string OutcomeUnknownText =>
         Payload is null or Protocol.V1.Issue ? "ids may have been given" : "the messages may have been published";
 
     /// <summary>Why a member did not do it, as the last one said that was asked; null when none said so.</summary>
@@ -59,7 +59,7 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
     public string? TraceParent { get; private set; }
 
     /// <summary>Names the caller's task; to be read before anybody can end it.</summary>
-    public short Version => _source.Version;
+    public short ValueTaskVersion => _completionSource.Version;
 
     public void Initialize(
         string name,
@@ -72,7 +72,13 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
         CancellationToken cancellationToken
     )
     {
-        (Name, Count, Payload, IdempotencyKey, MustExist) = (name, count, payload, idempotencyKey, mustExist);
+        (SequenceOrTopicName, RequestedCount, Payload, IdempotencyKey, MustExist) = (
+            name,
+            count,
+            payload,
+            idempotencyKey,
+            mustExist
+        );
         (StartedAt, Deadline, CancellationToken) = (startedAt, deadline, cancellationToken);
         TraceParent = Activity.Current is { Recorded: true, IdFormat: ActivityIdFormat.W3C } activity
             ? activity.Id
@@ -101,7 +107,7 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
         }
         else
         {
-            _source.SetResult(ids);
+            _completionSource.SetResult(ids);
         }
     }
 
@@ -114,7 +120,7 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
         }
         else
         {
-            _source.SetException(failure);
+            _completionSource.SetException(failure);
         }
     }
 
@@ -130,34 +136,34 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
         return new OrdoCanceledException(_abandonedOutcome.Task, CancellationToken);
     }
 
-    public void CancelWait(Exception exception) => _source.SetException(exception);
+    public void CancelWait(Exception exception) => _completionSource.SetException(exception);
 
     IdRange IValueTaskSource<IdRange>.GetResult(short token) => ConsumeResult(token);
 
     long IValueTaskSource<long>.GetResult(short token) => ConsumeResult(token).First;
 
-    ValueTaskSourceStatus IValueTaskSource<IdRange>.GetStatus(short token) => _source.GetStatus(token);
+    ValueTaskSourceStatus IValueTaskSource<IdRange>.GetStatus(short token) => _completionSource.GetStatus(token);
 
-    ValueTaskSourceStatus IValueTaskSource<long>.GetStatus(short token) => _source.GetStatus(token);
+    ValueTaskSourceStatus IValueTaskSource<long>.GetStatus(short token) => _completionSource.GetStatus(token);
 
     void IValueTaskSource<IdRange>.OnCompleted(
         Action<object?> continuation,
         object? state,
         short token,
         ValueTaskSourceOnCompletedFlags flags
-    ) => _source.OnCompleted(continuation, state, token, flags);
+    ) => _completionSource.OnCompleted(continuation, state, token, flags);
 
     void IValueTaskSource<long>.OnCompleted(
         Action<object?> continuation,
         object? state,
         short token,
         ValueTaskSourceOnCompletedFlags flags
-    ) => _source.OnCompleted(continuation, state, token, flags);
+    ) => _completionSource.OnCompleted(continuation, state, token, flags);
 
     private IdRange ConsumeResult(short token)
     {
         // Before its end the request is in its lane's window, and must not go back to the pool.
-        if (_source.GetStatus(token) == ValueTaskSourceStatus.Pending)
+        if (_completionSource.GetStatus(token) == ValueTaskSourceStatus.Pending)
         {
             throw new InvalidOperationException(
                 "The ids are not there yet. Await the call, or wait for what its AsTask() gives."
@@ -166,13 +172,13 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
 
         try
         {
-            return _source.GetResult(token);
+            return _completionSource.GetResult(token);
         }
         finally
         {
             // A token that is being cancelled at this moment is done with this request when this returns.
             _cancellationRegistration.Dispose();
-            Debug.Assert(_source.Version == token, "A result is taken once.");
+            Debug.Assert(_completionSource.Version == token, "A result is taken once.");
             if (_abandonedOutcome is null)
             {
                 ReturnToPool();
@@ -182,7 +188,7 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
 
     private void ReturnToPool()
     {
-        _source.Reset();
+        _completionSource.Reset();
         _cancellationRegistration = default;
         CancellationToken = default;
         IdempotencyKey = null;
@@ -192,6 +198,6 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
 
     private sealed record CancellationState(SessionStream Stream, PendingRequest Request)
     {
-        public void Cancel() => Stream.Cancel(Request);
+        public void Cancel() => Stream.CancelRequest(Request);
     }
 }

@@ -42,11 +42,11 @@ internal sealed class RequestFrameBuilder
 
         var item = _items[index];
         item.Number = request.RequestNumber;
-        item.Name = request.Name;
+        item.Name = request.SequenceOrTopicName;
         item.Count =
             request.Payload is not null ? InvalidCountSentinel
-            : request.Count == 1 ? 0
-            : (uint)request.Count;
+            : request.RequestedCount == 1 ? 0
+            : (uint)request.RequestedCount;
         item.MustExist = request.MustExist;
         item.Key = request.IdempotencyKey ?? "";
         item.TraceParent = request.TraceParent ?? "";

@@ -10,12 +10,12 @@ internal sealed class RequestPool
     private const int MaxRetained = 4096; // What a client with many callers has under way at once; more go to the collector.
 
     private readonly ConcurrentQueue<PendingRequest> _items = new();
-    private PendingRequest? _fastItem;
+    private PendingRequest? _fastPathItem;
     private int _count;
 
     public PendingRequest Rent()
     {
-        if (Interlocked.Exchange(ref _fastItem, null) is { } fastItem)
+        if (Interlocked.Exchange(ref _fastPathItem, null) is { } fastItem)
         {
             return fastItem;
         }
@@ -31,7 +31,7 @@ internal sealed class RequestPool
 
     public void Return(PendingRequest request)
     {
-        if (Interlocked.CompareExchange(ref _fastItem, request, null) is null)
+        if (Interlocked.CompareExchange(ref _fastPathItem, request, null) is null)
         {
             return;
         }

@@ -64,7 +64,7 @@ internal sealed partial class SessionStream
             _isRunning = false; // The next request starts the loop again, which must not find what is told below.
             completed = [.. _completions]; // Before the fault.
             _completions.Clear();
-            pending = RemoveFailedLocked(
+            pending = RemoveFailedRequestsLocked(
                 (_, request, _) =>
                     request.UnresolvedAttempts == 0
                         ? new OrdoUnavailableException(
@@ -72,7 +72,7 @@ internal sealed partial class SessionStream
                             fault
                         )
                         : new OrdoOutcomeUnknownException(
-                            $"The client failed while the request was under way: {request.PossibleEffectText}. Report the inner exception.",
+                            $"The client failed while the request was under way: {request.OutcomeUnknownText}. Report the inner exception.",
                             fault
                         ),
                 now: 0
@@ -81,10 +81,10 @@ internal sealed partial class SessionStream
 
         foreach (var (request, ids, failure) in completed)
         {
-            Complete(request, ids, failure);
+            CompleteRequest(request, ids, failure);
         }
 
-        FailAll(pending);
+        FailRequests(pending);
     }
 
     /// <summary>Whether somebody waits; otherwise the loop has ended, and the next request starts it again.</summary>
@@ -92,7 +92,7 @@ internal sealed partial class SessionStream
     {
         lock (_lock)
         {
-            _isRunning = _window.Count > 0 && !_closed && !_closingToken.IsCancellationRequested;
+            _isRunning = _requestWindow.Count > 0 && !_closed && !_closingToken.IsCancellationRequested;
             return _isRunning;
         }
     }
@@ -175,10 +175,10 @@ internal sealed partial class SessionStream
             _connection = connection;
             _requestStream = stream;
             _lastReplyAt = _settings.Clock.GetTimestamp();
-            _nextToSend = _window.LowestPendingNumber; // Everything that waits goes out again.
-            for (var number = _window.LowestPendingNumber; number < _window.NextNumber; number++)
+            _nextRequestNumberToSend = _requestWindow.LowestPendingNumber; // Everything that waits goes out again.
+            for (var number = _requestWindow.LowestPendingNumber; number < _requestWindow.NextNumber; number++)
             {
-                if (_window.Find(number) is { RetryAt: > 0 } request)
+                if (_requestWindow.Find(number) is { RetryAt: > 0 } request)
                 {
                     request.RetryAt = 0;
                 }
@@ -210,7 +210,7 @@ internal sealed partial class SessionStream
             {
                 _isSessionLost = false;
                 _sessionId = 0;
-                failed = RemoveFailedLocked(
+                failed = RemoveFailedRequestsLocked(
                     static (_, request, _) =>
                         request.UnresolvedAttempts > 0 ? CreateSessionEndedException(request) : null,
                     now: 0
@@ -218,7 +218,7 @@ internal sealed partial class SessionStream
             }
         }
 
-        FailAll(failed);
+        FailRequests(failed);
     }
 
     /// <summary>
@@ -233,14 +233,14 @@ internal sealed partial class SessionStream
             _lastReplyAt = _settings.Clock.GetTimestamp();
             foreach (var item in frame.Items)
             {
-                if (_window.Find(item.Number) is { } request)
+                if (_requestWindow.Find(item.Number) is { } request)
                 {
                     HandleReply(request, item);
                     isUnavailable |= request.RetryAt != 0;
                 }
             }
 
-            _lastCompletionCount = _completions.Count;
+            _completionsInLastFrame = _completions.Count;
             keepStreamOpen = !_isSessionLost || HasRequestsInFlight();
         }
 
@@ -261,11 +261,11 @@ internal sealed partial class SessionStream
     {
         while (_completions.TryDequeue(out var completion)) // Taken out before: a request that was told may be another caller's already.
         {
-            Complete(completion.Request, completion.Ids, completion.Failure);
+            CompleteRequest(completion.Request, completion.Ids, completion.Failure);
         }
     }
 
-    private static void Complete(PendingRequest request, in IdRange ids, Exception? failure)
+    private static void CompleteRequest(PendingRequest request, in IdRange ids, Exception? failure)
     {
         if (failure is null)
         {
@@ -282,7 +282,7 @@ internal sealed partial class SessionStream
         switch ((StatusCode)item.Code)
         {
             case StatusCode.OK:
-                Remove(request);
+                RemoveRequest(request);
                 _completions.Enqueue((request, ProtocolMapper.ToIdRange(item), null));
                 break;
             case StatusCode.Unavailable:
@@ -309,7 +309,7 @@ internal sealed partial class SessionStream
                 EnqueueFailure(
                     request,
                     new OrdoOutcomeUnknownException(
-                        $"The cluster no longer has the answer of the request: {request.PossibleEffectText}. Give requests a key to be able to ask again."
+                        $"The cluster no longer has the answer of the request: {request.OutcomeUnknownText}. Give requests a key to be able to ask again."
                     )
                 );
                 break;
@@ -339,7 +339,7 @@ internal sealed partial class SessionStream
 
     private void EnqueueFailure(PendingRequest request, Exception failure)
     {
-        if (Remove(request))
+        if (RemoveRequest(request))
         {
             _completions.Enqueue((request, default, failure));
         }
@@ -347,9 +347,9 @@ internal sealed partial class SessionStream
 
     private bool HasRequestsInFlight()
     {
-        for (var number = _window.LowestPendingNumber; number < _window.NextNumber; number++)
+        for (var number = _requestWindow.LowestPendingNumber; number < _requestWindow.NextNumber; number++)
         {
-            if (_window.Find(number) is { UnresolvedAttempts: > 0, RetryAt: 0 })
+            if (_requestWindow.Find(number) is { UnresolvedAttempts: > 0, RetryAt: 0 })
             {
                 return true;
             }
@@ -387,7 +387,7 @@ internal sealed partial class SessionStream
     {
         if (_connections.ClusterMismatchError is not { } clusterMismatch)
         {
-            if (_connections.TrustError is { } trustError)
+            if (_connections.CertificateTrustError is { } trustError)
             {
                 FailUnsentRequests(trustError);
             }
@@ -398,14 +398,14 @@ internal sealed partial class SessionStream
         List<(PendingRequest Request, Exception Failure)>? failed;
         lock (_lock)
         {
-            failed = RemoveFailedLocked(
+            failed = RemoveFailedRequestsLocked(
                 (_, request, _) =>
-                    request.UnresolvedAttempts == 0 ? clusterMismatch : CreateMembersLostException(request),
+                    request.UnresolvedAttempts == 0 ? clusterMismatch : CreateNoUsableMemberException(request),
                 now: 0
             );
         }
 
-        FailAll(failed);
+        FailRequests(failed);
     }
 
     private void FailUnsentRequests(OrdoException error)
@@ -413,19 +413,22 @@ internal sealed partial class SessionStream
         List<(PendingRequest Request, Exception Failure)>? failed;
         lock (_lock)
         {
-            failed = RemoveFailedLocked((_, request, _) => request.UnresolvedAttempts == 0 ? error : null, now: 0);
+            failed = RemoveFailedRequestsLocked(
+                (_, request, _) => request.UnresolvedAttempts == 0 ? error : null,
+                now: 0
+            );
         }
 
-        FailAll(failed);
+        FailRequests(failed);
     }
 
-    private static OrdoOutcomeUnknownException CreateMembersLostException(PendingRequest request) =>
+    private static OrdoOutcomeUnknownException CreateNoUsableMemberException(PendingRequest request) =>
         new(
-            $"No member of the cluster is left while the outcome of the request is not known: {request.PossibleEffectText}. Give requests a key to be able to ask again."
+            $"No member of the cluster is left while the outcome of the request is not known: {request.OutcomeUnknownText}. Give requests a key to be able to ask again."
         );
 
     private static OrdoOutcomeUnknownException CreateSessionEndedException(PendingRequest request) =>
         new(
-            $"The session of the request ended while its outcome was not known: {request.PossibleEffectText}. Give requests a key to be able to ask again."
+            $"The session of the request ended while its outcome was not known: {request.OutcomeUnknownText}. Give requests a key to be able to ask again."
         );
 }

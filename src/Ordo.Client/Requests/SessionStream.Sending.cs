@@ -107,11 +107,11 @@ internal sealed partial class SessionStream
             }
 
             _retriesInFrame = 0;
-            _frameBuilder.Reset(_sessionId, _window.LowestPendingNumber);
+            _frameBuilder.Reset(_sessionId, _requestWindow.LowestPendingNumber);
             foreach (var request in _dueRetries)
             {
                 if (
-                    ReferenceEquals(_window.Find(request.RequestNumber), request)
+                    ReferenceEquals(_requestWindow.Find(request.RequestNumber), request)
                     && request.RetryAt != 0
                     && _frameBuilder.HasCapacityFor(request)
                 )
@@ -123,9 +123,9 @@ internal sealed partial class SessionStream
             }
 
             _dueRetries.Clear();
-            for (; _nextToSend < _window.NextNumber; _nextToSend++)
+            for (; _nextRequestNumberToSend < _requestWindow.NextNumber; _nextRequestNumberToSend++)
             {
-                if (_window.Find(_nextToSend) is { } request)
+                if (_requestWindow.Find(_nextRequestNumberToSend) is { } request)
                 {
                     if (!_frameBuilder.HasCapacityFor(request))
                     {
@@ -163,9 +163,9 @@ internal sealed partial class SessionStream
         }
 
         _dueRetries.Clear();
-        for (var number = _window.LowestPendingNumber; number < _window.NextNumber; number++)
+        for (var number = _requestWindow.LowestPendingNumber; number < _requestWindow.NextNumber; number++)
         {
-            if (_window.Find(number) is { RetryAt: > 0 } request && request.RetryAt <= now)
+            if (_requestWindow.Find(number) is { RetryAt: > 0 } request && request.RetryAt <= now)
             {
                 _dueRetries.Add(request);
             }

@@ -19,15 +19,15 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
     private readonly MemberConnectionManager _connections;
     private readonly ClientSettings _settings;
     private readonly Lock _lock = new();
-    private readonly RequestWindow _window = new();
+    private readonly RequestWindow _requestWindow = new();
     private readonly RequestFrameBuilder _frameBuilder = new();
     private readonly List<PendingRequest> _dueRetries = [];
     private readonly CancellationToken _closingToken;
     private IClientStreamWriter<NextFrame>? _requestStream;
     private ulong _sessionId;
-    private ulong _nextToSend = 1;
+    private ulong _nextRequestNumberToSend = 1;
     private int _scheduledRetryCount;
-    private int _lastCompletionCount;
+    private int _completionsInLastFrame;
     private int _retriesInFrame;
     private long _lastReplyAt;
     private bool _isSessionLost;
@@ -55,7 +55,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
         {
             lock (_lock)
             {
-                return _window.Count;
+                return _requestWindow.Count;
             }
         }
     }
@@ -63,20 +63,20 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
     public bool IsIdle => PendingCount == 0;
 
     /// <summary>Takes a request. False when the window is full, or the client is closed.</summary>
-    public bool TryAdd(PendingRequest request)
+    public bool TryAddRequest(PendingRequest request)
     {
         bool startSendLoop;
         bool runInline;
         lock (_lock)
         {
-            if (_closed || !_window.HasCapacity)
+            if (_closed || !_requestWindow.HasCapacity)
             {
                 return false;
             }
 
-            _window.Add(request);
-            runInline = _window.Count == 1 && _lastCompletionCount <= 1; // The first of many who were told together is alone for a moment only.
-            if (_window.Count == 1)
+            _requestWindow.Add(request);
+            runInline = _requestWindow.Count == 1 && _completionsInLastFrame <= 1; // The first of many who were told together is alone for a moment only.
+            if (_requestWindow.Count == 1)
             {
                 _lastReplyAt = _settings.Clock.GetTimestamp();
             }
@@ -84,7 +84,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
             if (!_isRunning)
             {
                 _isRunning = true;
-                _runTask = DetachedContext.RunAsync(RunAsync);
+                _runTask = DetachedExecutionContext.RunAsync(RunAsync);
             }
 
             startSendLoop = _requestStream is not null && !_isSending && !_isSessionLost;
@@ -100,19 +100,19 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
     }
 
     /// <summary>Ends the wait of a caller whose token was cancelled.</summary>
-    public void Cancel(PendingRequest request)
+    public void CancelRequest(PendingRequest request)
     {
         Exception exception;
         lock (_lock)
         {
-            if (!ReferenceEquals(_window.Find(request.RequestNumber), request))
+            if (!ReferenceEquals(_requestWindow.Find(request.RequestNumber), request))
             {
                 return; // It has ended.
             }
 
             if (request.UnresolvedAttempts == 0)
             {
-                Remove(request);
+                RemoveRequest(request);
                 exception = new OperationCanceledException(
                     "The wait was cancelled before the request had left: nothing was done.",
                     request.CancellationToken
@@ -137,17 +137,17 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
         var startSendLoop = false;
         lock (_lock)
         {
-            if (_window.Count == 0)
+            if (_requestWindow.Count == 0)
             {
                 return;
             }
 
-            failed = RemoveFailedLocked(
+            failed = RemoveFailedRequestsLocked(
                 static (stream, request, now) =>
                     request.Deadline <= now ? stream.CreateTimeoutException(request) : null,
                 now
             );
-            if (_requestStream is not null && _window.Count > 0)
+            if (_requestStream is not null && _requestWindow.Count > 0)
             {
                 stalledConnection =
                     _settings.Clock.GetElapsedTime(_lastReplyAt, now) > _settings.StallTimeout ? _connection : null;
@@ -156,7 +156,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
             }
         }
 
-        FailAll(failed);
+        FailRequests(failed);
         if (stalledConnection is not null)
         {
             _connections.ReportFailure(stalledConnection, "it leaves requests without an answer.");
@@ -174,22 +174,26 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
         lock (_lock)
         {
             _closed = true;
-            failed = RemoveFailedLocked(static (_, request, _) => CreateClosedException(request), now: 0);
+            failed = RemoveFailedRequestsLocked(static (_, request, _) => CreateClosedException(request), now: 0);
         }
 
-        FailAll(failed);
+        FailRequests(failed);
     }
 
     /// <summary>Takes those requests out of the window for which <paramref name="getFailure"/> has an exception.</summary>
-    private List<(PendingRequest Request, Exception Failure)>? RemoveFailedLocked(
+    private List<(PendingRequest Request, Exception Failure)>? RemoveFailedRequestsLocked(
         Func<SessionStream, PendingRequest, long, Exception?> getFailure,
         long now
     )
     {
         List<(PendingRequest, Exception)>? failed = null;
-        for (var number = _window.LowestPendingNumber; number < _window.NextNumber; number++)
+        for (var number = _requestWindow.LowestPendingNumber; number < _requestWindow.NextNumber; number++)
         {
-            if (_window.Find(number) is { } request && getFailure(this, request, now) is { } failure && Remove(request))
+            if (
+                _requestWindow.Find(number) is { } request
+                && getFailure(this, request, now) is { } failure
+                && RemoveRequest(request)
+            )
             {
                 (failed ??= []).Add((request, failure));
             }
@@ -202,10 +206,10 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
         request.UnresolvedAttempts == 0
             ? new OrdoUnavailableException("The client was closed before the request had left.")
             : new OrdoOutcomeUnknownException(
-                $"The client was closed while the request was under way: {request.PossibleEffectText}."
+                $"The client was closed while the request was under way: {request.OutcomeUnknownText}."
             );
 
-    private static void FailAll(List<(PendingRequest Request, Exception Failure)>? failed)
+    private static void FailRequests(List<(PendingRequest Request, Exception Failure)>? failed)
     {
         foreach (var (request, failure) in failed ?? [])
         {
@@ -227,18 +231,18 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
             )
             : new OrdoOutcomeUnknownException(
                 request.IdempotencyKey is null
-                    ? $"The outcome was not seen {timeoutPhrase}: {request.PossibleEffectText}. Give requests a key to be able to ask again."
-                    : $"The outcome was not seen {timeoutPhrase}: {request.PossibleEffectText}. Ask again with the same key to learn it."
+                    ? $"The outcome was not seen {timeoutPhrase}: {request.OutcomeUnknownText}. Give requests a key to be able to ask again."
+                    : $"The outcome was not seen {timeoutPhrase}: {request.OutcomeUnknownText}. Ask again with the same key to learn it."
             );
     }
 
-    private bool Remove(PendingRequest request)
+    private bool RemoveRequest(PendingRequest request)
     {
         if (request.RetryAt != 0)
         {
             _scheduledRetryCount--;
         }
 
-        return _window.Remove(request);
+        return _requestWindow.Remove(request);
     }
 }

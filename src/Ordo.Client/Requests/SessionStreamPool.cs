@@ -27,7 +27,7 @@ internal sealed class SessionStreamPool
         _connections = connections;
         _settings = settings;
         _closingToken = closingToken;
-        _timer = DetachedContext.Run(() =>
+        _timer = DetachedExecutionContext.Run(() =>
             settings.Clock.CreateTimer(
                 static pool => ((SessionStreamPool)pool!).Tick(),
                 this,
@@ -37,12 +37,12 @@ internal sealed class SessionStreamPool
         );
     }
 
-    public int RunningCount => _streams.Count(stream => !stream.RunTask.IsCompleted);
+    public int RunningStreamCount => _streams.Count(stream => !stream.RunTask.IsCompleted);
 
-    public int PendingCount => _streams.Sum(stream => stream.PendingCount);
+    public int PendingRequestCount => _streams.Sum(stream => stream.PendingCount);
 
     /// <summary>Puts a request into a lane with room, or ends it when there is none.</summary>
-    public void Add(PendingRequest request)
+    public void SubmitRequest(PendingRequest request)
     {
         if (AssignToStream(request, out var failure) is not { } stream)
         {
@@ -85,7 +85,7 @@ internal sealed class SessionStreamPool
         var streams = _streams;
         foreach (var stream in streams)
         {
-            if (stream.TryAdd(request))
+            if (stream.TryAddRequest(request))
             {
                 return stream;
             }
@@ -99,7 +99,7 @@ internal sealed class SessionStreamPool
                 return null;
             }
 
-            if (_streams.Length > streams.Length && _streams[^1].TryAdd(request))
+            if (_streams.Length > streams.Length && _streams[^1].TryAddRequest(request))
             {
                 return _streams[^1];
             }
@@ -113,7 +113,7 @@ internal sealed class SessionStreamPool
             }
 
             var stream = new SessionStream(_connections, _settings, _closingToken);
-            stream.TryAdd(request);
+            stream.TryAddRequest(request);
             _streams = [.. _streams, stream];
             return stream;
         }

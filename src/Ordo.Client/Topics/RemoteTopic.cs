@@ -24,14 +24,14 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
     {
         ClientLimits.CheckMessage(data, contentType);
         ClientLimits.CheckIdempotencyKey(idempotencyKey);
-        var request = client.EnqueuePayload(
+        var request = client.EnqueuePayloadRequest(
             name,
             mustExist,
             ToProtoMessage(data, contentType),
             idempotencyKey,
             cancellationToken
         );
-        return new ValueTask<long>(request, request.Version);
+        return new ValueTask<long>(request, request.ValueTaskVersion);
     }
 
     public ValueTask<IdRange> PublishAsync(
@@ -46,8 +46,8 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
         {
             Messages = { messages.Select(static message => ToProtoMessage(message.Data, message.ContentType)) },
         };
-        var request = client.EnqueuePayload(name, mustExist, publication, idempotencyKey, cancellationToken);
-        return new ValueTask<IdRange>(request, request.Version);
+        var request = client.EnqueuePayloadRequest(name, mustExist, publication, idempotencyKey, cancellationToken);
+        return new ValueTask<IdRange>(request, request.ValueTaskVersion);
     }
 
     public async IAsyncEnumerable<TopicMessage> ReadAsync(
@@ -94,7 +94,7 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
     )
     {
         var reply = await client
-            .Invoker.ReadOrDefaultAsync(
+            .Invoker.InvokeReadOrDefaultAsync(
                 static (member, request, options) => member.Topics.GetAsync(request, options),
                 new GetTopicRequest { Name = name, Level = (Protocol.V1.ReadLevel)readLevel },
                 cancellationToken
@@ -108,7 +108,7 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
         try
         {
             await client
-                .Writer.WriteAsync(
+                .SessionWriter.WriteAsync(
                     static (member, request, options) => member.Topics.RemoveAsync(request, options),
                     new RemoveRequest { Name = name },
                     static (request, session) => request.Session = session,
@@ -132,7 +132,7 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
     {
         ClientLimits.CheckName(consumer, "consumer");
         ClientLimits.CheckOffset(cursor.Offset, min: 0);
-        return client.Writer.WriteAsync(
+        return client.SessionWriter.WriteAsync(
             static (member, request, options) => member.Topics.SetConsumerOffsetAsync(request, options),
             new SetConsumerOffsetRequest
             {
@@ -150,7 +150,7 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
     public Task SkipAsync(long offset, ulong topicId, CancellationToken cancellationToken = default)
     {
         ClientLimits.CheckOffset(offset, min: 1);
-        return client.Writer.WriteAsync(
+        return client.SessionWriter.WriteAsync(
             static (member, request, options) => member.Topics.SkipAsync(request, options),
             new SkipRequest
             {
@@ -234,7 +234,7 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
         LoadCheckpointRequest request,
         CancellationToken cancellationToken
     ) =>
-        client.Invoker.ReadOrDefaultAsync(
+        client.Invoker.InvokeReadOrDefaultAsync(
             static (member, request, options) => member.Topics.LoadCheckpointAsync(request, options),
             request,
             cancellationToken
@@ -244,7 +244,7 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
         SaveCheckpointRequest request,
         CancellationToken cancellationToken
     ) =>
-        client.Writer.WriteAsync(
+        client.SessionWriter.WriteAsync(
             static (member, request, options) => member.Topics.SaveCheckpointAsync(request, options),
             request,
             static (request, session) => request.Session = session,
@@ -265,7 +265,7 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
         };
         return ProtocolMapper.ToTopicInfo(
             await client
-                .Writer.WriteAsync(
+                .SessionWriter.WriteAsync(
                     static (member, request, options) => member.Topics.SetAsync(request, options),
                     request,
                     static (request, session) => request.Session = session,

@@ -15,7 +15,7 @@ public sealed class ShutdownSignals : IDisposable
     private static readonly TimeSpan DuplicateSignalWindow = TimeSpan.FromSeconds(0.5);
 
     private readonly Lock _lock = new();
-    private readonly CancellationTokenSource _stop = new();
+    private readonly CancellationTokenSource _shutdownSource = new();
     private bool _isDisposed;
     private long _firstSignalAt;
     private readonly Action? _onFirstSignal;
@@ -39,7 +39,7 @@ public sealed class ShutdownSignals : IDisposable
         ];
     }
 
-    public CancellationToken Token => _stop.Token;
+    public CancellationToken Token => _shutdownSource.Token;
 
     public void Dispose()
     {
@@ -51,7 +51,7 @@ public sealed class ShutdownSignals : IDisposable
         lock (_lock)
         {
             _isDisposed = true;
-            _stop.Dispose();
+            _shutdownSource.Dispose();
         }
     }
 
@@ -60,12 +60,12 @@ public sealed class ShutdownSignals : IDisposable
         lock (_lock)
         {
             // A handler may still run when its registration is gone.
-            if (!_isDisposed && !_stop.IsCancellationRequested)
+            if (!_isDisposed && !_shutdownSource.IsCancellationRequested)
             {
                 signal.Cancel = true;
                 _firstSignalAt = Stopwatch.GetTimestamp();
                 _onFirstSignal?.Invoke();
-                _stop.Cancel();
+                _shutdownSource.Cancel();
             }
             else if (_firstSignalAt > 0 && Stopwatch.GetElapsedTime(_firstSignalAt) < DuplicateSignalWindow)
             {

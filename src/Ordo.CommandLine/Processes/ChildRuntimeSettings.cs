@@ -8,7 +8,7 @@ public static class ChildRuntimeSettings
     private const string DisableHillClimbingVariable = "DOTNET_HillClimbing_Disable";
     private const string TieredCompilationDelayVariable = "DOTNET_TC_CallCountingDelayMs";
 
-    public static void Apply(IDictionary<string, string?> environment, int processCount)
+    public static void ApplyToEnvironment(IDictionary<string, string?> environment, int processCount)
     {
         // Hot code is compiled again at once: every newly called method puts the usual pause off.
         environment.TryAdd(TieredCompilationDelayVariable, "0");

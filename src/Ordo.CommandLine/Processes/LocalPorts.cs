@@ -48,7 +48,7 @@ public static class LocalPorts
 
     /// <summary>Returns the error to report if a port cannot be listened on, or null if it can.</summary>
     /// <param name="displayName">The address as the message names it.</param>
-    public static ListenException? Check(IPEndPoint address, string displayName) =>
+    public static ListenException? CheckCanListen(IPEndPoint address, string displayName) =>
         GetBindError(address) switch
         {
             null => null,

@@ -25,11 +25,15 @@ public static class ParentWatcher
         }
 
         var inputClosed = new CancellationTokenSource();
-        new Thread(() => ReadToEnd(inputClosed)) { IsBackground = true, Name = "ordo-parent" }.Start();
+        new Thread(() => WaitForStandardInputToClose(inputClosed))
+        {
+            IsBackground = true,
+            Name = "ordo-parent",
+        }.Start();
         return inputClosed.Token;
     }
 
-    private static void ReadToEnd(CancellationTokenSource inputClosed)
+    private static void WaitForStandardInputToClose(CancellationTokenSource inputClosed)
     {
         using var input = Console.OpenStandardInput();
         Span<byte> ignored = stackalloc byte[64];

@@ -7,9 +7,9 @@ namespace Ordo.Replication.Wire;
 public static class ClusterConfigurationCodec
 {
     private const int GuidBytes = 16;
-    private const byte NullFormat = 0; // What a roster begins with: there is none,
-    private const byte VotersOnlyFormat = 1; // or one of voters as the cluster was formed,
-    private const byte FullFormat = 2; // or one with everything that may be said of a seat, which programs of before the third feature level do not know.
+    private const byte NoConfigurationTag = 0; // What a roster begins with: there is none,
+    private const byte VotersOnlyFormatTag = 1; // or one of voters as the cluster was formed,
+    private const byte FullFormatTag = 2; // or one with everything that may be said of a seat, which programs of before the third feature level do not know.
 
     public static void Write(ByteWriter writer, DirectoryIdentity identity)
     {
@@ -24,11 +24,11 @@ public static class ClusterConfigurationCodec
             incarnation.Write(writer);
         }
 
-        WriteOrigin(writer, identity.Origin);
+        WriteClusterOrigin(writer, identity.Origin);
         WriteGuid(writer, identity.DiscoveredClusterId);
     }
 
-    public static DirectoryIdentity? TryRead(ReadOnlySpan<byte> bytes)
+    public static DirectoryIdentity? TryReadDirectoryIdentity(ReadOnlySpan<byte> bytes)
     {
         var reader = new ByteReader(bytes);
         var member = new MemberId(reader.ReadByte());
@@ -42,20 +42,24 @@ public static class ClusterConfigurationCodec
 
         if (!reader.IsFullyConsumed)
         {
-            identity = identity with { Origin = ReadOrigin(ref reader), DiscoveredClusterId = ReadGuid(ref reader) };
+            identity = identity with
+            {
+                Origin = ReadClusterOrigin(ref reader),
+                DiscoveredClusterId = ReadGuid(ref reader),
+            };
         }
 
         return reader.IsFullyConsumed ? identity : null;
     }
 
-    internal static void WriteOrigin(ByteWriter writer, ClusterOrigin origin)
+    internal static void WriteClusterOrigin(ByteWriter writer, ClusterOrigin origin)
     {
         writer.WriteVarInt64(origin.CreatedAtUnixMs);
         writer.WriteBool(origin.IsBootstrapped);
-        WriteGuid(writer, origin.PredecessorId);
+        WriteGuid(writer, origin.RestoredFromClusterId);
     }
 
-    internal static ClusterOrigin ReadOrigin(ref ByteReader reader) =>
+    internal static ClusterOrigin ReadClusterOrigin(ref ByteReader reader) =>
         new(reader.ReadVarInt64(), reader.ReadBool(), ReadGuid(ref reader));
 
     /// <summary>
@@ -99,9 +103,9 @@ public static class ClusterConfigurationCodec
                 entry == new MemberEntry(entry.Id.WithoutGeneration, entry.DirectoryId)
             );
         writer.WriteByte(
-            configuration is null ? NullFormat
-            : isPlain && configuration.Version == 0 ? VotersOnlyFormat
-            : FullFormat
+            configuration is null ? NoConfigurationTag
+            : isPlain && configuration.Version == 0 ? VotersOnlyFormatTag
+            : FullFormatTag
         );
         if (configuration is null)
         {
@@ -134,12 +138,12 @@ public static class ClusterConfigurationCodec
     internal static ClusterConfiguration? Read(ref ByteReader reader)
     {
         var format = reader.ReadByte();
-        if (format == NullFormat)
+        if (format == NoConfigurationTag)
         {
             return null;
         }
 
-        if (format > FullFormat)
+        if (format > FullFormatTag)
         {
             reader.MarkFailed();
         }
@@ -151,7 +155,7 @@ public static class ClusterConfigurationCodec
         {
             var (number, directoryId) = (reader.ReadByte(), ReadGuid(ref reader));
             members.Add(
-                format == VotersOnlyFormat
+                format == VotersOnlyFormatTag
                     ? new MemberEntry(new MemberId(number), directoryId)
                     : new MemberEntry(
                         new MemberId(number, reader.ReadBoundedInt32(IncarnationRecord.MaxGeneration)),
@@ -164,13 +168,13 @@ public static class ClusterConfigurationCodec
             );
         }
 
-        return format == VotersOnlyFormat
+        return format == VotersOnlyFormatTag
             ? new ClusterConfiguration(clusterId, members)
             : new ClusterConfiguration(clusterId, members, reader.ReadVarInt64(), reader.ReadBool());
     }
 
     internal static void WriteGuid(ByteWriter writer, Guid value) =>
-        value.TryWriteBytes(writer.Reserve(GuidBytes), bigEndian: true, out _);
+        value.TryWriteBytes(writer.AppendSpan(GuidBytes), bigEndian: true, out _);
 
     internal static Guid ReadGuid(ref ByteReader reader) =>
         reader.ReadBytes(GuidBytes) is { Length: GuidBytes } bytes ? new Guid(bytes, bigEndian: true) : Guid.Empty;

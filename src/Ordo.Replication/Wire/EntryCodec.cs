@@ -44,7 +44,7 @@ internal static class EntryCodec
         return reader.HasFailed ? [] : entries;
     }
 
-    public static LogIndex ReadIndex(ref ByteReader reader) => new(ReadNonNegative(ref reader));
+    public static LogIndex ReadLogIndex(ref ByteReader reader) => new(ReadNonNegative(ref reader));
 
     public static Term ReadTerm(ref ByteReader reader) => new(ReadNonNegative(ref reader));
 

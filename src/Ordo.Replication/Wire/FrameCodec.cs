@@ -34,7 +34,7 @@ public static class FrameCodec
     public static int BeginFrame(ByteWriter writer)
     {
         var start = writer.Length;
-        writer.Reserve(HeaderBytes);
+        writer.AppendSpan(HeaderBytes);
         return start;
     }
 

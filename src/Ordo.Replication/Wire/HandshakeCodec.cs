@@ -36,12 +36,12 @@ public static class HandshakeCodec
         writer.WriteBool(handshake.IsSecure);
         writer.WriteBool(handshake.IsCorrupt);
         writer.WriteString(handshake.ServerVersion);
-        ClusterConfigurationCodec.WriteOrigin(writer, handshake.Origin);
+        ClusterConfigurationCodec.WriteClusterOrigin(writer, handshake.Origin);
         ClusterConfigurationCodec.WriteGuid(writer, handshake.DiscoveredClusterId);
-        writer.WriteBool(handshake.IsDiscovering);
+        writer.WriteBool(handshake.IsDiscoveringCluster);
         writer.WriteBool(handshake.HasLeader);
         writer.WriteBool(handshake.IsLogEmpty);
-        ClusterConfigurationCodec.WriteGuid(writer, handshake.NameHash);
+        ClusterConfigurationCodec.WriteGuid(writer, handshake.ClusterNameHash);
         writer.WriteBool(handshake.MayBootstrap);
         FrameCodec.EndFrame(writer, start);
     }
@@ -95,12 +95,12 @@ public static class HandshakeCodec
             IsSecure = reader.ReadBool(),
             IsCorrupt = reader.ReadBool(),
             ServerVersion = reader.ReadString(),
-            Origin = ClusterConfigurationCodec.ReadOrigin(ref reader),
+            Origin = ClusterConfigurationCodec.ReadClusterOrigin(ref reader),
             DiscoveredClusterId = ClusterConfigurationCodec.ReadGuid(ref reader),
-            IsDiscovering = reader.ReadBool(),
+            IsDiscoveringCluster = reader.ReadBool(),
             HasLeader = reader.ReadBool(),
             IsLogEmpty = reader.ReadBool(),
-            NameHash = ClusterConfigurationCodec.ReadGuid(ref reader),
+            ClusterNameHash = ClusterConfigurationCodec.ReadGuid(ref reader),
             MayBootstrap = reader.ReadBool(),
         };
 

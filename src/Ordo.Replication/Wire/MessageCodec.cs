@@ -11,7 +11,7 @@ namespace Ordo.Replication.Wire;
 public static class MessageCodec
 {
     /// <summary>What fits into a frame at its smallest.</summary>
-    private const int MaxItems = FrameCodec.MaxPayloadBytes / 2;
+    private const int MaxForwardedCommands = FrameCodec.MaxPayloadBytes / 2;
 
     private enum MessageKind : byte
     {
@@ -40,16 +40,16 @@ public static class MessageCodec
         switch (message)
         {
             case RaftMessage m:
-                WriteRaft(writer, m);
+                WriteRaftMessage(writer, m);
                 break;
             case ForwardedCommands m:
                 writer.WriteByte((byte)MessageKind.ForwardedCommands);
-                WriteForwarded(writer, m);
+                WriteForwardedCommands(writer, m);
                 break;
             case ForwardRejected m:
                 writer.WriteByte((byte)MessageKind.ForwardRejected);
                 writer.WriteVarUInt64(m.Incarnation);
-                writer.WriteVarUInt64(m.ExpectedNumber);
+                writer.WriteVarUInt64(m.ExpectedCommandNumber);
                 writer.WriteBool(m.HasMissingCommands);
                 writer.WriteString(m.Reason ?? "");
                 break;
@@ -58,11 +58,11 @@ public static class MessageCodec
                 writer.WriteByte((byte)m.Role);
                 writer.WriteVarInt64(m.AppliedIndex.Value);
                 writer.WriteVarInt64(m.ClusterTime.ClusterTimeMs);
-                writer.WriteBool(m.ClusterTime.IsConfirmed);
-                m.LastFlushed.Write(writer);
-                writer.WriteUInt64(m.Hash.ContentHash);
-                writer.WriteUInt64(m.Hash.ChainHash);
-                m.Capacity.Write(writer);
+                writer.WriteBool(m.ClusterTime.IsConfirmedByLeader);
+                m.LastFlushedRecord.Write(writer);
+                writer.WriteUInt64(m.StateHash.ContentHash);
+                writer.WriteUInt64(m.StateHash.ChainHash);
+                m.QuotaCapacity.WriteFields(writer);
                 break;
             default:
                 throw CreateUnsupportedMessageException(message);
@@ -78,7 +78,7 @@ public static class MessageCodec
         var kind = (MessageKind)reader.ReadByte();
         PeerMessage? message = kind switch
         {
-            MessageKind.ForwardedCommands => ReadForwarded(ref reader, payload),
+            MessageKind.ForwardedCommands => ReadForwardedCommands(ref reader, payload),
             MessageKind.ForwardRejected => new ForwardRejected(
                 reader.ReadVarUInt64(),
                 reader.ReadVarUInt64(),
@@ -87,13 +87,13 @@ public static class MessageCodec
             ),
             MessageKind.MemberStatus => new MemberStatus(
                 ReadRole(ref reader),
-                ReadIndex(ref reader),
+                ReadLogIndex(ref reader),
                 new ClusterTimeReport(reader.ReadVarInt64(), reader.ReadBool()),
                 IncarnationRecord.Read(ref reader),
                 new StateHash(reader.ReadUInt64(), reader.ReadUInt64()),
                 Quotas.Read(ref reader)
             ),
-            _ => ReadRaft(kind, ref reader, payload),
+            _ => ReadRaftMessage(kind, ref reader, payload),
         };
         return reader.IsFullyConsumed ? message : null;
     }
@@ -109,7 +109,7 @@ public static class MessageCodec
         return role;
     }
 
-    private static void WriteRaft(ByteWriter writer, RaftMessage message)
+    private static void WriteRaftMessage(ByteWriter writer, RaftMessage message)
     {
         switch (message)
         {
@@ -169,10 +169,10 @@ public static class MessageCodec
                 WriteRaftHeader(writer, MessageKind.CommitNotice, m, m.LeaderCommit.Value);
                 break;
             case ReadIndexRequest m:
-                WriteRaftHeader(writer, MessageKind.ReadIndexRequest, m, m.Ticket);
+                WriteRaftHeader(writer, MessageKind.ReadIndexRequest, m, m.RequestId);
                 break;
             case ReadIndexReply m:
-                WriteRaftHeader(writer, MessageKind.ReadIndexReply, m, m.Ticket, m.ReadIndex.Value);
+                WriteRaftHeader(writer, MessageKind.ReadIndexReply, m, m.RequestId, m.ReadIndex.Value);
                 break;
             case SnapshotChunk m:
                 WriteRaftHeader(
@@ -197,47 +197,47 @@ public static class MessageCodec
         }
     }
 
-    private static PeerMessage? ReadRaft(MessageKind kind, ref ByteReader reader, ReadOnlyMemory<byte> payload)
+    private static PeerMessage? ReadRaftMessage(MessageKind kind, ref ByteReader reader, ReadOnlyMemory<byte> payload)
     {
         var term = ReadTerm(ref reader);
         return kind switch
         {
-            MessageKind.PreVoteRequest => new PreVoteRequest(term, ReadIndex(ref reader), ReadTerm(ref reader)),
+            MessageKind.PreVoteRequest => new PreVoteRequest(term, ReadLogIndex(ref reader), ReadTerm(ref reader)),
             MessageKind.PreVoteReply => new PreVoteReply(term, reader.ReadBool()),
             MessageKind.VoteRequest => new VoteRequest(
                 term,
-                ReadIndex(ref reader),
+                ReadLogIndex(ref reader),
                 ReadTerm(ref reader),
                 reader.ReadBool()
             ),
             MessageKind.VoteReply => new VoteReply(term, reader.ReadBool()),
             MessageKind.AppendRequest => ReadAppendEntries(term, ref reader, payload),
-            MessageKind.AppendAccepted => new AppendAccepted(term, ReadIndex(ref reader)),
+            MessageKind.AppendAccepted => new AppendAccepted(term, ReadLogIndex(ref reader)),
             MessageKind.AppendRejected => new AppendRejected(
                 term,
-                ReadIndex(ref reader),
-                ReadIndex(ref reader),
+                ReadLogIndex(ref reader),
+                ReadLogIndex(ref reader),
                 ReadTerm(ref reader)
             ),
-            MessageKind.Heartbeat => new Heartbeat(term, ReadIndex(ref reader), reader.ReadVarInt64()),
+            MessageKind.Heartbeat => new Heartbeat(term, ReadLogIndex(ref reader), reader.ReadVarInt64()),
             MessageKind.HeartbeatReply => new HeartbeatReply(
                 term,
                 reader.ReadVarInt64(),
-                ReadIndex(ref reader),
-                ReadIndex(ref reader)
+                ReadLogIndex(ref reader),
+                ReadLogIndex(ref reader)
             ),
-            MessageKind.CommitNotice => new CommitNotice(term, ReadIndex(ref reader)),
+            MessageKind.CommitNotice => new CommitNotice(term, ReadLogIndex(ref reader)),
             MessageKind.ReadIndexRequest => new ReadIndexRequest(term, reader.ReadVarInt64()),
-            MessageKind.ReadIndexReply => new ReadIndexReply(term, reader.ReadVarInt64(), ReadIndex(ref reader)),
+            MessageKind.ReadIndexReply => new ReadIndexReply(term, reader.ReadVarInt64(), ReadLogIndex(ref reader)),
             MessageKind.SnapshotChunk => new SnapshotChunk(
                 term,
-                ReadIndex(ref reader),
+                ReadLogIndex(ref reader),
                 ReadTerm(ref reader),
                 reader.ReadVarInt64(),
                 reader.ReadVarInt64(),
                 ReadBlob(ref reader, payload)
             ),
-            MessageKind.SnapshotProgress => new SnapshotProgress(term, ReadIndex(ref reader), reader.ReadVarInt64()),
+            MessageKind.SnapshotProgress => new SnapshotProgress(term, ReadLogIndex(ref reader), reader.ReadVarInt64()),
             MessageKind.TimeoutNow => new TimeoutNow(term),
             _ => null,
         };
@@ -245,9 +245,9 @@ public static class MessageCodec
 
     private static AppendRequest ReadAppendEntries(Term term, ref ByteReader reader, ReadOnlyMemory<byte> payload)
     {
-        var prevLogIndex = ReadIndex(ref reader);
+        var prevLogIndex = ReadLogIndex(ref reader);
         var prevLogTerm = ReadTerm(ref reader);
-        var leaderCommit = ReadIndex(ref reader);
+        var leaderCommit = ReadLogIndex(ref reader);
         return new AppendRequest(
             term,
             prevLogIndex,
@@ -257,10 +257,10 @@ public static class MessageCodec
         );
     }
 
-    private static void WriteForwarded(ByteWriter writer, ForwardedCommands message)
+    private static void WriteForwardedCommands(ByteWriter writer, ForwardedCommands message)
     {
         writer.WriteVarUInt64(message.Incarnation);
-        writer.WriteVarUInt64(message.FirstNumber);
+        writer.WriteVarUInt64(message.FirstCommandNumber);
         writer.WriteVarUInt64((ulong)message.Commands.Count);
         foreach (var command in message.Commands)
         {
@@ -268,11 +268,11 @@ public static class MessageCodec
         }
     }
 
-    private static ForwardedCommands ReadForwarded(ref ByteReader reader, ReadOnlyMemory<byte> payload)
+    private static ForwardedCommands ReadForwardedCommands(ref ByteReader reader, ReadOnlyMemory<byte> payload)
     {
         var incarnation = reader.ReadVarUInt64();
         var first = reader.ReadVarUInt64();
-        var count = reader.ReadBoundedInt32(Math.Min(MaxItems, reader.Remaining));
+        var count = reader.ReadBoundedInt32(Math.Min(MaxForwardedCommands, reader.Remaining));
         var commands = new List<ReadOnlyMemory<byte>>(count);
         for (var i = 0; i < count && !reader.HasFailed; i++)
         {
@@ -293,7 +293,7 @@ public static class MessageCodec
         return payload.Slice(reader.Position - length, length);
     }
 
-    private static LogIndex ReadIndex(ref ByteReader reader) => EntryCodec.ReadIndex(ref reader);
+    private static LogIndex ReadLogIndex(ref ByteReader reader) => EntryCodec.ReadLogIndex(ref reader);
 
     private static Term ReadTerm(ref ByteReader reader) => EntryCodec.ReadTerm(ref reader);
 

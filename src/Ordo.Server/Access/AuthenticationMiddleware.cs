@@ -46,7 +46,7 @@ internal sealed class AuthenticationMiddleware(
     public static bool IsGrpc(HttpRequest request) =>
         request.ContentType?.StartsWith(GrpcContentType, StringComparison.Ordinal) == true;
 
-    public static void WriteDenial(HttpResponse response, bool isGrpc, Problem problem)
+    public static void WriteDenial(HttpResponse response, bool isGrpc, HttpProblem problem)
     {
         if (!isGrpc)
         {
@@ -84,7 +84,7 @@ internal sealed class AuthenticationMiddleware(
 
     /// <summary>Waits until this member has applied everything that was acknowledged before the call.</summary>
     /// <returns>Null on success, or the error if no quorum confirmed it in time.</returns>
-    public async Task<Problem?> CatchUpAsync(TimeSpan timeout)
+    public async Task<HttpProblem?> CatchUpAsync(TimeSpan timeout)
     {
         var outcome = await host.ReadAsync(_ => true, local: false, timeout);
         if (outcome.Failure is { } failure)
@@ -110,9 +110,9 @@ internal sealed class AuthenticationMiddleware(
     }
 
     /// <summary>Returns null if the request may proceed, or the reason why it may not.</summary>
-    private async ValueTask<Problem?> AuthorizeAsync(HttpContext context, Caller caller)
+    private async ValueTask<HttpProblem?> AuthorizeAsync(HttpContext context, Caller caller)
     {
-        var requirement = PermissionRequirement.From(context);
+        var requirement = PermissionRequirement.FromHttpContext(context);
         if (requirement.AllowsUnauthenticated)
         {
             return null;
@@ -129,7 +129,7 @@ internal sealed class AuthenticationMiddleware(
         {
             await Task.Delay(AuthenticationThrottle.ThrottleDelay);
             return caller.User is null
-                ? AuthenticationThrottle.TooManyFailures
+                ? AuthenticationThrottle.TooManyFailuresProblem
                 : caller.CheckPermission(requirement.Permission, name);
         }
 
@@ -137,11 +137,11 @@ internal sealed class AuthenticationMiddleware(
     }
 
     /// <summary>Waits until a member that has just started knows the users. Returns the error if it cannot.</summary>
-    private async ValueTask<Problem?> WaitForUsersAsync(HttpRequest request, PermissionRequirement requirement)
+    private async ValueTask<HttpProblem?> WaitForUsersAsync(HttpRequest request, PermissionRequirement requirement)
     {
-        if (!await CompletesInTimeAsync(host.UsersRecovered))
+        if (!await CompletesBeforeDeadlineAsync(host.UsersRecovered))
         {
-            return Problem.Unavailable(
+            return HttpProblem.Unavailable(
                 "unavailable",
                 "This member has not recovered its users yet. Retry in a moment."
             );
@@ -164,12 +164,12 @@ internal sealed class AuthenticationMiddleware(
             return unavailable;
         }
 
-        return await CompletesInTimeAsync(host.FirstAdminCreated)
+        return await CompletesBeforeDeadlineAsync(host.FirstAdminCreated)
             ? null
-            : Problem.Unavailable("unavailable", ReadinessCheck.NoFirstAdminMessage);
+            : HttpProblem.Unavailable("unavailable", ReadinessCheck.NoFirstAdminMessage);
     }
 
-    private async ValueTask<bool> CompletesInTimeAsync(Task task)
+    private async ValueTask<bool> CompletesBeforeDeadlineAsync(Task task)
     {
         await task.WaitAsync(deadline).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return task.IsCompleted;

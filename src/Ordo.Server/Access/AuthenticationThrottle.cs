@@ -26,7 +26,7 @@ internal sealed class AuthenticationThrottle : IDisposable
             })
     );
 
-    public static Problem TooManyFailures { get; } =
+    public static HttpProblem TooManyFailuresProblem { get; } =
         new(
             StatusCodes.Status429TooManyRequests,
             "too-many-failures",

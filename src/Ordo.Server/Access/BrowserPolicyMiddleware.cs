@@ -18,7 +18,7 @@ internal static class BrowserPolicyMiddleware
     {
         var policy = new BrowserPolicy(
             GetAllowedHosts(options),
-            BrowserPolicy.SplitList(options.AllowedOrigins),
+            BrowserPolicy.SplitListSetting(options.AllowedOrigins),
             $"the setting {Settings.AllowedHosts.Key}",
             $"the setting {Settings.AllowedOrigins.Key}"
         );
@@ -30,7 +30,9 @@ internal static class BrowserPolicyMiddleware
                     return next(context);
                 }
 
-                new Problem(StatusCodes.Status403Forbidden, rejection.Code, rejection.Message).Write(context.Response);
+                new HttpProblem(StatusCodes.Status403Forbidden, rejection.Code, rejection.Message).Write(
+                    context.Response
+                );
                 return Task.CompletedTask;
             }
         );
@@ -45,13 +47,16 @@ internal static class BrowserPolicyMiddleware
         }
 
         // The files of the pages contain no data, and other sites may link to them.
-        return policy.CheckOrigin(context.Request, MovesConsumer) is { } crossOrigin && !StatusPage.IsPageFile(context)
+        return
+            policy.CheckOrigin(context.Request, ChangesConsumerOffset) is { } crossOrigin
+            && !StatusPage.IsPageFile(context)
             ? crossOrigin
             : null;
     }
 
     /// <summary>Reading a topic as a consumer is the only GET request with a side effect.</summary>
-    private static bool MovesConsumer(HttpRequest request) => request.Query.ContainsKey(MessageQuery.ConsumerParameter);
+    private static bool ChangesConsumerOffset(HttpRequest request) =>
+        request.Query.ContainsKey(MessageQuery.ConsumerParameter);
 
     /// <summary>With TLS, DNS rebinding fails because the browser checks the name against the certificate.</summary>
     private static IEnumerable<string> GetAllowedHosts(OrdoMemberOptions options)
@@ -66,6 +71,6 @@ internal static class BrowserPolicyMiddleware
             .Members.Select(member => member.Address)
             .Append(options.ListenAddress)
             .Where(name => Uri.CheckHostName(name) == UriHostNameType.Dns);
-        return [.. ownNames, .. BrowserPolicy.SplitList(options.AllowedHosts)];
+        return [.. ownNames, .. BrowserPolicy.SplitListSetting(options.AllowedHosts)];
     }
 }

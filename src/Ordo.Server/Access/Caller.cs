@@ -12,7 +12,7 @@ namespace Ordo.Server.Access;
 /// <remarks>
 /// Every check uses the users that the member has applied at that moment, so a revocation also affects requests that
 /// are in progress. Those users can be outdated. Commands therefore carry a <see cref="Principal"/>, which is
-/// authorized when they are applied. Other operations use <see cref="ReadAsync"/> or <see cref="AuthorizeAsync"/>.
+/// authorized when they are applied. Other operations use <see cref="ReadStateAndAuthorizeAsync"/> or <see cref="AuthorizeAsync"/>.
 /// </remarks>
 internal sealed class Caller
 {
@@ -22,8 +22,8 @@ internal sealed class Caller
     private readonly AuthenticationMiddleware _authentication;
     private readonly byte[]? _tokenDigest;
     private readonly X509Certificate2? _certificate;
-    private IReadOnlyList<AccessUser> _searchedUsers = [];
-    private AccessUser? _user;
+    private IReadOnlyList<AccessUser> _cachedUserList = [];
+    private AccessUser? _cachedUser;
 
     public Caller(AuthenticationMiddleware authentication, HttpContext context)
     {
@@ -36,7 +36,7 @@ internal sealed class Caller
         }
     }
 
-    public static Problem Unauthenticated { get; } =
+    public static HttpProblem UnauthenticatedProblem { get; } =
         new(
             StatusCodes.Status401Unauthorized,
             "unauthenticated",
@@ -56,14 +56,14 @@ internal sealed class Caller
             var user => _tokenDigest is null ? user.CertificatePrincipal : user.TokenPrincipal,
         };
 
-    public static Caller From(HttpContext context) => context.Features.GetRequiredFeature<Caller>();
+    public static Caller FromHttpContext(HttpContext context) => context.Features.GetRequiredFeature<Caller>();
 
     /// <summary>Returns the error for a missing permission on a name. An empty name stands for all names.</summary>
-    public static Problem Forbidden(string subject, Permission permission, string name)
+    public static HttpProblem CreateForbiddenProblem(string subject, Permission permission, string name)
     {
         var permissionName = permission.ToString().ToLowerInvariant();
         var target = name.Length == 0 ? "all names" : $"'{name}'";
-        return new Problem(
+        return new HttpProblem(
             StatusCodes.Status403Forbidden,
             "forbidden",
             $"{subject} lacks the '{permissionName}' permission on {target}. An admin can run "
@@ -74,7 +74,7 @@ internal sealed class Caller
     /// <summary>
     /// Checks a permission against the users that this member has applied. Returns null if it is met.
     /// </summary>
-    public Problem? CheckPermission(Permission permission, string name)
+    public HttpProblem? CheckPermission(Permission permission, string name)
     {
         var users = _authentication.Users;
         if (users.Count == 0)
@@ -87,14 +87,16 @@ internal sealed class Caller
             return CreateUnauthenticatedProblem(users);
         }
 
-        return user.HasPermission(permission, name) ? null : Forbidden($"The user '{user.Name}'", permission, name);
+        return user.HasPermission(permission, name)
+            ? null
+            : CreateForbiddenProblem($"The user '{user.Name}'", permission, name);
     }
 
     /// <summary>
     /// Works like <see cref="CheckPermission"/>, but lets this member catch up before it denies the permission, because the
     /// permission may have been granted through another member a moment ago.
     /// </summary>
-    public async ValueTask<Problem?> CheckPermissionWithCatchUpAsync(Permission permission, string name)
+    public async ValueTask<HttpProblem?> CheckPermissionWithCatchUpAsync(Permission permission, string name)
     {
         var denial = CheckPermission(permission, name);
         if (denial is null || !HasCredentials)
@@ -108,7 +110,7 @@ internal sealed class Caller
 
     /// <summary>Checks a permission against the current users, which a quorum confirms first.</summary>
     /// <returns>Null if the permission is met.</returns>
-    public async Task<Problem?> AuthorizeAsync(Permission permission, string name, TimeSpan deadline) =>
+    public async Task<HttpProblem?> AuthorizeAsync(Permission permission, string name, TimeSpan deadline) =>
         await _authentication.CatchUpAsync(deadline) ?? CheckPermission(permission, name);
 
     /// <summary>Reads the state, and then checks the permission against users that are at least as new.</summary>
@@ -117,7 +119,7 @@ internal sealed class Caller
     /// whether the client has been revoked.
     /// </param>
     /// <returns>The outcome of the read, or a denial and no value.</returns>
-    public async Task<(ReadOutcome<T> Outcome, Problem? Denial)> ReadAsync<T>(
+    public async Task<(ReadOutcome<T> Outcome, HttpProblem? Denial)> ReadStateAndAuthorizeAsync<T>(
         Permission permission,
         string name,
         Func<OrdoState, T> read,
@@ -131,22 +133,22 @@ internal sealed class Caller
 
     private AccessUser? FindUser(IReadOnlyList<AccessUser> users)
     {
-        if (!ReferenceEquals(users, _searchedUsers))
+        if (!ReferenceEquals(users, _cachedUserList))
         {
-            _user = _tokenDigest is { } digest
+            _cachedUser = _tokenDigest is { } digest
                 ? users.FirstOrDefault(user => CryptographicOperations.FixedTimeEquals(user.TokenHash.Span, digest))
                 : FindUserByCertificate(users);
-            _searchedUsers = users;
+            _cachedUserList = users;
         }
 
-        return _user;
+        return _cachedUser;
     }
 
-    private Problem CreateUnauthenticatedProblem(IReadOnlyList<AccessUser> users)
+    private HttpProblem CreateUnauthenticatedProblem(IReadOnlyList<AccessUser> users)
     {
         if (_tokenDigest is not null)
         {
-            return Unauthenticated with
+            return UnauthenticatedProblem with
             {
                 Detail = "The token is not valid. It may have been revoked or replaced. Ask an admin for a new one.",
             };
@@ -154,14 +156,14 @@ internal sealed class Caller
 
         if (FindUserByCommonName(users) is not { } user)
         {
-            return Unauthenticated;
+            return UnauthenticatedProblem;
         }
 
-        return Unauthenticated with
+        return UnauthenticatedProblem with
         {
             Detail =
                 $"The certificate is not accepted, because it was already valid when '{user.Name}' was revoked at "
-                + $"{UnixTime.ToText(user.CertificateCutoffMs)}. Issue a certificate whose validity begins later.",
+                + $"{UnixTime.ToIsoString(user.CertificatesValidAfterMs)}. Issue a certificate whose validity begins later.",
         };
     }
 
@@ -169,13 +171,13 @@ internal sealed class Caller
     private AccessUser? FindUserByCertificate(IReadOnlyList<AccessUser> users)
     {
         var user = FindUserByCommonName(users);
-        if (user is not { CertificateCutoffMs: > 0 })
+        if (user is not { CertificatesValidAfterMs: > 0 })
         {
             return user;
         }
 
         var validFromMs = new DateTimeOffset(_certificate!.NotBefore).ToUnixTimeMilliseconds();
-        return validFromMs > user.CertificateCutoffMs ? user : null;
+        return validFromMs > user.CertificatesValidAfterMs ? user : null;
     }
 
     /// <summary>Finds the user whose name is the only common name in the subject of the certificate.</summary>

@@ -5,13 +5,13 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Access;
 
 /// <summary>The permission that an endpoint needs. By default, GET needs read and other methods need admin.</summary>
-/// <param name="OnAllNames">
+/// <param name="AppliesToAllResources">
 /// Whether the permission is needed on all names, and not only on the one in the path.
 /// </param>
 /// <param name="AllowsUnauthenticated">Whether the endpoint needs no authentication.</param>
 internal sealed record PermissionRequirement(
     Permission Permission,
-    bool OnAllNames = false,
+    bool AppliesToAllResources = false,
     bool AllowsUnauthenticated = false
 )
 {
@@ -19,7 +19,7 @@ internal sealed record PermissionRequirement(
     private static readonly PermissionRequirement AdminRequirement = new(Permission.Admin);
 
     /// <summary>Returns what the endpoint of a request needs.</summary>
-    public static PermissionRequirement From(HttpContext context) =>
+    public static PermissionRequirement FromHttpContext(HttpContext context) =>
         context.GetEndpoint()?.Metadata.GetMetadata<PermissionRequirement>()
         ?? (IsGetOrHead(context.Request) ? ReadRequirement : AdminRequirement);
 
@@ -27,7 +27,8 @@ internal sealed record PermissionRequirement(
         HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);
 
     /// <summary>Returns the name that the permission is needed on. An empty name stands for all names.</summary>
-    public string GetResourceName(HttpRequest request) => OnAllNames ? "" : request.RouteValues["name"] as string ?? "";
+    public string GetResourceName(HttpRequest request) =>
+        AppliesToAllResources ? "" : request.RouteValues["name"] as string ?? "";
 }
 
 /// <summary>Declares the <see cref="PermissionRequirement"/> of an endpoint.</summary>

@@ -11,7 +11,7 @@ namespace Ordo.Server.Access;
 /// </summary>
 internal static partial class StartupSecurity
 {
-    private static readonly TimeSpan ProposalTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan FirstAdminProposalTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
@@ -52,7 +52,8 @@ internal static partial class StartupSecurity
         while (
             !host.FirstAdminCreated.IsCompleted
             && !host.Stopped.IsCompleted
-            && (await host.SubmitAsync(Principal.System, command, session: null, ProposalTimeout)).Failure is not null
+            && (await host.SubmitAsync(Principal.System, command, session: null, FirstAdminProposalTimeout)).Failure
+                is not null
         )
         {
             await Task.WhenAny(host.Stopped, Task.Delay(RetryDelay));

@@ -22,14 +22,14 @@ internal sealed class MetricsHistory : IDisposable
     private readonly ITimer _timer;
     private readonly LatencyHistogram _latencies = new();
     private readonly Lock _lock = new();
-    private readonly Queue<Sample> _samples = new(MaxSamples);
+    private readonly Queue<MetricsSample> _samples = new(MaxSamples);
     private readonly Dictionary<string, long> _currentValues = new()
     {
         [IdsMetric] = 0,
         [MessagesMetric] = 0,
         [LeaderMetric] = 0,
     };
-    private (long Timestamp, long Ids, long Messages) _previous;
+    private (long Timestamp, long Ids, long Messages) _previousCounters;
 
     private const string IdsMetric = "ordo.ids";
     private const string MessagesMetric = "ordo.messages";
@@ -54,7 +54,7 @@ internal sealed class MetricsHistory : IDisposable
             (instrument, value, _, _) => _currentValues[instrument.Name] = value
         );
         _listener.Start();
-        _previous.Timestamp = time.GetTimestamp();
+        _previousCounters.Timestamp = time.GetTimestamp();
         _timer = time.CreateTimer(_ => RecordSample(), null, SampleInterval, SampleInterval);
     }
 
@@ -62,7 +62,7 @@ internal sealed class MetricsHistory : IDisposable
     /// What happened within ten seconds, a second; and the times in milliseconds, null when nobody asked for anything.
     /// </summary>
     /// <param name="Leader">Who led at their end; 0 for nobody.</param>
-    private sealed record Sample(
+    private sealed record MetricsSample(
         double IdsPerSecond,
         double MessagesPerSecond,
         double? P50Ms,
@@ -71,7 +71,7 @@ internal sealed class MetricsHistory : IDisposable
     );
 
     /// <summary>The page reads it, and nobody else: it may change with the page.</summary>
-    public void Map(IEndpointRouteBuilder routes) =>
+    public void MapEndpoint(IEndpointRouteBuilder routes) =>
         routes.MapGet("/status.json", HandleAsync).RequirePermission(Permission.None);
 
     public void Dispose()
@@ -85,12 +85,15 @@ internal sealed class MetricsHistory : IDisposable
         lock (_lock)
         {
             (_currentValues[IdsMetric], _currentValues[MessagesMetric], _currentValues[LeaderMetric]) = (
-                _previous.Ids,
-                _previous.Messages,
+                _previousCounters.Ids,
+                _previousCounters.Messages,
                 0
             ); // A member that takes no part tells none of them.
             _listener.RecordObservableInstruments();
-            var (timestamp, seconds) = (_time.GetTimestamp(), _time.GetElapsedTime(_previous.Timestamp).TotalSeconds);
+            var (timestamp, seconds) = (
+                _time.GetTimestamp(),
+                _time.GetElapsedTime(_previousCounters.Timestamp).TotalSeconds
+            );
             var latency = _latencies.GetPercentilesAndReset();
             if (_samples.Count == MaxSamples)
             {
@@ -98,15 +101,15 @@ internal sealed class MetricsHistory : IDisposable
             }
 
             _samples.Enqueue(
-                new Sample(
-                    GetCounterDelta(_currentValues[IdsMetric], _previous.Ids) / seconds,
-                    GetCounterDelta(_currentValues[MessagesMetric], _previous.Messages) / seconds,
+                new MetricsSample(
+                    GetCounterDelta(_currentValues[IdsMetric], _previousCounters.Ids) / seconds,
+                    GetCounterDelta(_currentValues[MessagesMetric], _previousCounters.Messages) / seconds,
                     latency?.P50Ms,
                     latency?.P99Ms,
                     (int)_currentValues[LeaderMetric]
                 )
             );
-            _previous = (timestamp, _currentValues[IdsMetric], _currentValues[MessagesMetric]);
+            _previousCounters = (timestamp, _currentValues[IdsMetric], _currentValues[MessagesMetric]);
         }
     }
 
@@ -116,7 +119,7 @@ internal sealed class MetricsHistory : IDisposable
 
     internal Task HandleAsync(HttpContext context)
     {
-        List<Sample> samples;
+        List<MetricsSample> samples;
         lock (_lock)
         {
             samples = [.. _samples];
@@ -131,7 +134,7 @@ internal sealed class MetricsHistory : IDisposable
             WriteSeries("p99Ms", sample => sample.P99Ms);
             WriteSeries("leader", sample => sample.Leader);
 
-            void WriteSeries(string name, Func<Sample, double?> value)
+            void WriteSeries(string name, Func<MetricsSample, double?> value)
             {
                 writer.WriteStartArray(name);
                 foreach (var sample in samples)

@@ -13,7 +13,7 @@ internal static class StatusPage
     private const string ContentSecurityPolicy =
         "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; frame-ancestors 'none'";
 
-    public static void Map(IEndpointRouteBuilder routes)
+    public static void MapEndpoints(IEndpointRouteBuilder routes)
     {
         MapFile(routes, "/", "status.html", "text/html; charset=utf-8");
         MapFile(routes, "/api.js", "api.js", "text/javascript; charset=utf-8");
@@ -31,23 +31,23 @@ internal static class StatusPage
 
     private static void MapFile(IEndpointRouteBuilder routes, string path, string file, string contentType)
     {
-        var asset = new Lazy<Asset>(() => LoadAsset(file));
+        var asset = new Lazy<StaticAsset>(() => LoadAsset(file));
         routes
-            .MapGet(path, context => SendAsync(context, asset.Value, contentType))
+            .MapGet(path, context => SendAssetAsync(context, asset.Value, contentType))
             .AllowUnauthenticated()
             .WithMetadata(new PageFileMetadata());
     }
 
-    private static Asset LoadAsset(string file)
+    private static StaticAsset LoadAsset(string file)
     {
         using var stream = typeof(StatusPage).Assembly.GetManifestResourceStream(file)
             ?? throw new InvalidOperationException($"The page {file} is not embedded.");
         var bytes = new byte[stream.Length];
         stream.ReadExactly(bytes);
-        return new Asset(bytes, $"\"{Convert.ToHexStringLower(SHA256.HashData(bytes).AsSpan(0, 8))}\"");
+        return new StaticAsset(bytes, $"\"{Convert.ToHexStringLower(SHA256.HashData(bytes).AsSpan(0, 8))}\"");
     }
 
-    private static async Task SendAsync(HttpContext context, Asset asset, string contentType)
+    private static async Task SendAssetAsync(HttpContext context, StaticAsset asset, string contentType)
     {
         // Routing ignores a trailing slash, but the relative addresses in the page would not resolve below it.
         if (context.Request.Path.Value is ['/', .. var name, '/'])
@@ -74,5 +74,5 @@ internal static class StatusPage
 
     private sealed class PageFileMetadata;
 
-    private sealed record Asset(byte[] Bytes, string ETag);
+    private sealed record StaticAsset(byte[] Bytes, string ETag);
 }

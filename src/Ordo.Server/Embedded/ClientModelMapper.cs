@@ -20,18 +20,18 @@ internal static class ClientModelMapper
         new(
             name,
             result.SequenceStart,
-            result.Step,
+            result.SequenceStep,
             result.LastValue,
             TimeSpan.FromMilliseconds(result.KeyRetentionMs)
         );
 
     public static IdRange ToIdRange(in CommandResult result) =>
-        new(result.FirstValue, result.LastValue, result.Step)
+        new(result.FirstValue, result.LastValue, result.SequenceStep)
         {
             IsReplayed = result.IsReplayedByKey,
             KeyExpiresAt = result.KeyExpiresAtMs == 0 ? null : ToDateTimeOffset(result.KeyExpiresAtMs),
-            DocumentDate = result.Template?.Date,
-            FormattedNumbers = result.Template is { } form
+            DocumentDate = result.NumberTemplate?.Date,
+            FormattedNumbers = result.NumberTemplate is { } form
                 ? [.. form.FormatRange(result.FirstValue, result.LastValue)]
                 : [],
         };
@@ -42,10 +42,10 @@ internal static class ClientModelMapper
             {
                 FirstValue = key.FirstId,
                 LastValue = key.LastId,
-                Step = key.Step,
+                SequenceStep = key.Step,
                 IsReplayedByKey = true,
                 KeyExpiresAtMs = key.ExpiresAtMs,
-                Template = key.Template,
+                NumberTemplate = key.NumberTemplate,
             }
         );
 
@@ -70,7 +70,10 @@ internal static class ClientModelMapper
     {
         if (page.Kind == TopicPageKind.TopicNotFound)
         {
-            throw new OrdoRejectedException(OrdoErrorCode.TopicNotFound, CommandProblems.UnknownTopic(topic).Detail);
+            throw new OrdoRejectedException(
+                OrdoErrorCode.TopicNotFound,
+                CommandProblemFactory.UnknownTopic(topic).Detail
+            );
         }
 
         if (page.Kind == TopicPageKind.OffsetOutOfRange)
@@ -78,12 +81,12 @@ internal static class ClientModelMapper
             throw new OrdoOffsetOutOfRangeException(
                 page.CheckpointOffset,
                 new Client.TopicCursor(page.NextCursor.NextOffset, page.TopicId),
-                CommandProblems.OffsetOutOfRange(page, topic).Detail
+                CommandProblemFactory.OffsetOutOfRange(page, topic).Detail
             );
         }
     }
 
-    public static ReadOnlyMemory<byte> ConcatenateParts(IReadOnlyList<ReadOnlyMemory<byte>> parts)
+    public static ReadOnlyMemory<byte> ConcatenateCheckpointParts(IReadOnlyList<ReadOnlyMemory<byte>> parts)
     {
         var bytes = new byte[parts.Sum(static part => part.Length)];
         var position = 0;

@@ -15,7 +15,7 @@ namespace Ordo.Server.Embedded;
 /// </summary>
 internal sealed partial class EmbeddedMember(
     IConfiguration configuration,
-    IEnumerable<OrdoMemberSetup> setups,
+    IEnumerable<MemberOptionsConfigurator> setups,
     IHostEnvironment environment,
     IHostApplicationLifetime lifetime,
     MemberHostOpener openHost,
@@ -114,7 +114,7 @@ internal sealed partial class EmbeddedMember(
 
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
-        _webHost?.EndStreams();
+        _webHost?.EndStreamingCalls();
         if (_host is { } host)
         {
             await host.StopAsync();
@@ -182,7 +182,7 @@ internal sealed partial class EmbeddedMember(
 }
 
 /// <summary>What a program sets beside the configuration.</summary>
-internal sealed record OrdoMemberSetup(Action<OrdoMemberOptions> Apply);
+internal sealed record MemberOptionsConfigurator(Action<OrdoMemberOptions> Apply);
 
 /// <summary>The member of a program ended while it started; the message is one line and says why.</summary>
 public sealed class MemberStoppedException(string message) : Exception(message);

@@ -15,7 +15,7 @@ internal static class EmbeddedOptionsLoader
     private const string Loopback = "127.0.0.1";
 
     /// <summary>What the section may hold besides, because the client library reads it, too.</summary>
-    private static readonly HashSet<string> ClientKeys = new(
+    private static readonly HashSet<string> ClientSettingKeys = new(
         typeof(OrdoClientOptions).GetProperties().Select(property => property.Name),
         StringComparer.OrdinalIgnoreCase
     );
@@ -27,32 +27,37 @@ internal static class EmbeddedOptionsLoader
             .AsEnumerable(makePathsRelative: true)
             .Where(pair => pair.Value is not null)
             .Select(pair => pair.Key)
-            .Where(key => !IsClientKey(key.Split(':')) && !section.GetSection(key).GetChildren().Any());
-        if (keys.FirstOrDefault(key => !Settings.IsKnown(key, Settings.Embedded)) is { } unknown)
+            .Where(key => !IsClientSettingKey(key.Split(':')) && !section.GetSection(key).GetChildren().Any());
+        if (keys.FirstOrDefault(key => !Settings.IsKnownKey(key, Settings.ForEmbeddedMember)) is { } unknown)
         {
-            throw Settings.CreateUnknownKeyError(unknown, section[unknown], Settings.Embedded, CreateSettingError);
+            throw Settings.CreateUnknownKeyError(
+                unknown,
+                section[unknown],
+                Settings.ForEmbeddedMember,
+                CreateSettingError
+            );
         }
 
-        var memberSections = section.GetSection(ClusterFile.MembersKey).GetChildren().ToList();
+        var memberSections = section.GetSection(ClusterFile.MembersSettingKey).GetChildren().ToList();
         var members =
             memberSections.Count == 0
                 ? []
                 : ClusterFile
                     .From(
-                        [.. memberSections.Select(member => ToRawMember(member, memberSections.Count > 1))],
+                        [.. memberSections.Select(member => ToUnparsedMember(member, memberSections.Count > 1))],
                         embedded: true,
                         CreateSettingError
                     )
                     .Members;
         var options = new OrdoMemberOptions { Members = [.. members] };
-        Settings.Bind(section, Settings.Embedded, options, CreateSettingError);
+        Settings.BindToOptions(section, Settings.ForEmbeddedMember, options, CreateSettingError);
         return options;
     }
 
     /// <summary>Checks options, and fills in what they leave open.</summary>
     public static OrdoMemberOptions ValidateAndApplyDefaults(OrdoMemberOptions options, string contentRoot)
     {
-        Settings.ValidateValues(options, Settings.Embedded, CreateSettingError);
+        Settings.ValidateValues(options, Settings.ForEmbeddedMember, CreateSettingError);
         var members =
             options.Members.Count > 0
                 ? options.Members
@@ -66,13 +71,13 @@ internal static class EmbeddedOptionsLoader
                         GetDefaultDataDirectory(Math.Max(1, options.MemberId))
                     ),
                 ];
-        var cluster = ClusterFile.From([.. members.Select(ToRawMember)], embedded: true, CreateSettingError);
+        var cluster = ClusterFile.From([.. members.Select(ToUnparsedMember)], embedded: true, CreateSettingError);
         var resolved = options with
         {
             Members = [.. cluster.Members.Select(WithApiPort)],
             MemberId = options.MemberId == 0 && members.Count == 1 ? members[0].Id : options.MemberId,
             SettingPrefix = $"{OrdoMemberOptions.SectionName}:",
-            Tls = new TlsFiles(
+            Tls = new TlsFilePaths(
                 ResolvePath(options.Tls.Certificate),
                 ResolvePath(options.Tls.Key),
                 ResolvePath(options.Tls.Ca)
@@ -99,15 +104,15 @@ internal static class EmbeddedOptionsLoader
     /// <summary>
     /// Whether the client library reads a key, for itself or a client with a name; the time-out is the member's, too.
     /// </summary>
-    private static bool IsClientKey(string[] parts) =>
-        (ClientKeys.Contains(parts[0]) && !parts[0].Equals("timeout", StringComparison.OrdinalIgnoreCase))
-        || (parts.Length > 1 && ClientKeys.Contains(parts[1]));
+    private static bool IsClientSettingKey(string[] parts) =>
+        (ClientSettingKeys.Contains(parts[0]) && !parts[0].Equals("timeout", StringComparison.OrdinalIgnoreCase))
+        || (parts.Length > 1 && ClientSettingKeys.Contains(parts[1]));
 
     /// <summary>A member of the section, which may leave out its ports and its directory.</summary>
-    private static ClusterFile.RawMember ToRawMember(IConfigurationSection member, bool hasPeers)
+    private static ClusterFile.UnparsedMember ToUnparsedMember(IConfigurationSection member, bool hasPeers)
     {
         _ = int.TryParse(member["id"], out var id);
-        return new($"{ClusterFile.MembersKey}:{member.Key}", key => member[key]
+        return new($"{ClusterFile.MembersSettingKey}:{member.Key}", key => member[key]
             ?? key switch
             {
                 "apiPort" => "0",
@@ -117,8 +122,8 @@ internal static class EmbeddedOptionsLoader
             });
     }
 
-    private static ClusterFile.RawMember ToRawMember(ClusterFileMember member, int index) =>
-        new($"{ClusterFile.MembersKey}:{index}", key => key switch
+    private static ClusterFile.UnparsedMember ToUnparsedMember(ClusterFileMember member, int index) =>
+        new($"{ClusterFile.MembersSettingKey}:{index}", key => key switch
             {
                 "id" => $"{member.Id}",
                 "address" => member.Address,

@@ -37,7 +37,7 @@ internal sealed class InProcessClient(IInProcessMember member, Func<TimeSpan> ti
         while (true)
         {
             var from = after;
-            var page = await _invoker.ReadAsync(
+            var page = await _invoker.ReadStateAsync(
                 state => state.Sequences.List(from, ClientLimits.ListPageSize),
                 readLevel,
                 cancellationToken
@@ -72,7 +72,7 @@ internal sealed class InProcessClient(IInProcessMember member, Func<TimeSpan> ti
         do
         {
             var after = page.Count == 0 ? "" : page[^1].Name;
-            page = await _invoker.ReadAsync(
+            page = await _invoker.ReadStateAsync(
                 state => state.Topics.List(after, ClientLimits.ListPageSize),
                 readLevel,
                 cancellationToken

@@ -8,7 +8,7 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Embedded;
 
 /// <summary>What a call wants of the result of its command.</summary>
-internal delegate T ResultReader<out T>(in CommandResult result);
+internal delegate T CommandResultMapper<out T>(in CommandResult result);
 
 /// <summary>
 /// One call of a program on the member in its process: it asks, and asks again, and throws what the client library
@@ -35,7 +35,11 @@ internal sealed class InProcessInvoker(IInProcessMember member, Func<TimeSpan> t
     public void ThrowIfClosed() => ObjectDisposedException.ThrowIf(_closed, typeof(InProcessClient));
 
     /// <summary>Takes ids or publishes messages.</summary>
-    public async ValueTask<T> AllocateAsync<T>(Command command, ResultReader<T> read, CancellationToken cancellation)
+    public async ValueTask<T> SubmitNextOrPublishAsync<T>(
+        Command command,
+        CommandResultMapper<T> read,
+        CancellationToken cancellation
+    )
     {
         var call = StartCall(cancellation);
         while (true)
@@ -48,7 +52,7 @@ internal sealed class InProcessInvoker(IInProcessMember member, Func<TimeSpan> t
             }
             catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
             {
-                throw CreateCanceledException(GetAbandonedResultAsync(submission, command, call), cancellation);
+                throw CreateCanceledException(AwaitCanceledCallResultAsync(submission, command, call), cancellation);
             }
 
             if (outcome.Failure is not { } failure)
@@ -73,7 +77,11 @@ internal sealed class InProcessInvoker(IInProcessMember member, Func<TimeSpan> t
     /// <param name="isIdempotent">
     /// Whether twice is the same as once, so that it is asked again also when its outcome is unknown.
     /// </param>
-    public async Task<CommandResult> ExecuteAsync(Command command, bool isIdempotent, CancellationToken cancellation)
+    public async Task<CommandResult> ExecuteCommandAsync(
+        Command command,
+        bool isIdempotent,
+        CancellationToken cancellation
+    )
     {
         var call = StartCall(cancellation);
         while (true)
@@ -96,7 +104,7 @@ internal sealed class InProcessInvoker(IInProcessMember member, Func<TimeSpan> t
         }
     }
 
-    public async Task<T> ReadAsync<T>(Func<OrdoState, T> read, ReadLevel readLevel, CancellationToken cancellation)
+    public async Task<T> ReadStateAsync<T>(Func<OrdoState, T> read, ReadLevel readLevel, CancellationToken cancellation)
     {
         if (!Enum.IsDefined(readLevel))
         {
@@ -136,8 +144,8 @@ internal sealed class InProcessInvoker(IInProcessMember member, Func<TimeSpan> t
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
-        await ReadAsync(static state => state.Position, ReadLevel.Linearizable, cancellation); // That nobody answers at the beginning is told.
-        var reader = new TopicReader(member, topic, from, timeout()) { WaitsForTopic = waitsForTopic };
+        await ReadStateAsync(static state => state.Position, ReadLevel.Linearizable, cancellation); // That nobody answers at the beginning is told.
+        var reader = new TopicReader(member, topic, from, timeout()) { WaitsForTopicCreation = waitsForTopic };
         while (true)
         {
             ThrowIfClosed();
@@ -160,13 +168,18 @@ internal sealed class InProcessInvoker(IInProcessMember member, Func<TimeSpan> t
     /// <summary>
     /// A call under way; in doubt, something of it may have been done, and from then on it never ends as not done.
     /// </summary>
-    private readonly record struct CallState(long StartTimestamp, TimeSpan Timeout, int RetryCount, bool IsInDoubt);
+    private readonly record struct CallState(
+        long StartTimestamp,
+        TimeSpan Timeout,
+        int RetryCount,
+        bool IsOutcomeUnknown
+    );
 
     private CallState StartCall(CancellationToken cancellation)
     {
         ThrowIfClosed();
         cancellation.ThrowIfCancellationRequested();
-        return new CallState(time.GetTimestamp(), timeout(), RetryCount: 0, IsInDoubt: false);
+        return new CallState(time.GetTimestamp(), timeout(), RetryCount: 0, IsOutcomeUnknown: false);
     }
 
     private TimeSpan GetRemainingTime(CallState call) => call.Timeout - time.GetElapsedTime(call.StartTimestamp);
@@ -182,14 +195,14 @@ internal sealed class InProcessInvoker(IInProcessMember member, Func<TimeSpan> t
         call = call with
         {
             RetryCount = call.RetryCount + 1,
-            IsInDoubt = call.IsInDoubt || failure.Kind == FailureKind.OutcomeUnknown,
+            IsOutcomeUnknown = call.IsOutcomeUnknown || failure.Kind == FailureKind.OutcomeUnknown,
         };
         var maxTicks = Math.Min(
             MaxBackoff.Ticks,
             InitialBackoff.Ticks << Math.Min(call.RetryCount - 1, MaxBackoffExponent)
         );
         var delay = TimeSpan.FromTicks(Random.Shared.NextInt64(MinBackoff.Ticks, maxTicks));
-        if ((call.IsInDoubt && !isIdempotent) || !member.CanRetry || GetRemainingTime(call) <= delay)
+        if ((call.IsOutcomeUnknown && !isIdempotent) || !member.CanRetry || GetRemainingTime(call) <= delay)
         {
             throw CreateFailureException(call, failure);
         }
@@ -200,7 +213,7 @@ internal sealed class InProcessInvoker(IInProcessMember member, Func<TimeSpan> t
             OrdoClientTelemetry.RecordRetries(1);
             return call;
         }
-        catch (OperationCanceledException) when (call.IsInDoubt)
+        catch (OperationCanceledException) when (call.IsOutcomeUnknown)
         {
             throw CreateCanceledException(
                 Task.FromException<IdRange>(CreateFailureException(call, failure)),
@@ -210,12 +223,12 @@ internal sealed class InProcessInvoker(IInProcessMember member, Func<TimeSpan> t
     }
 
     private static OrdoException CreateFailureException(CallState call, Failure failure) =>
-        call.IsInDoubt || failure.Kind == FailureKind.OutcomeUnknown
+        call.IsOutcomeUnknown || failure.Kind == FailureKind.OutcomeUnknown
             ? new OrdoOutcomeUnknownException(failure.Reason)
             : new OrdoUnavailableException(failure.Reason);
 
     /// <summary>What becomes of a command that nobody waits for any more.</summary>
-    private static async Task<IdRange> GetAbandonedResultAsync(
+    private static async Task<IdRange> AwaitCanceledCallResultAsync(
         Task<CommandOutcome> submission,
         Command command,
         CallState call
@@ -249,7 +262,7 @@ internal sealed class InProcessInvoker(IInProcessMember member, Func<TimeSpan> t
     /// Where an attempt before may have been the one that the key got its ids for, they count as this call's own.
     /// </summary>
     private static CommandResult AdjustResultForRetries(CallState call, in CommandResult result) =>
-        call.IsInDoubt ? result with { IsReplayedByKey = false } : result;
+        call.IsOutcomeUnknown ? result with { IsReplayedByKey = false } : result;
 
     private static void ThrowIfRejected(in CommandResult result, Command command)
     {
@@ -257,7 +270,7 @@ internal sealed class InProcessInvoker(IInProcessMember member, Func<TimeSpan> t
         {
             throw new OrdoRejectedException(
                 ToErrorCode(result.Status, command),
-                CommandProblems.FromResult(result, command).Detail
+                CommandProblemFactory.FromResult(result, command).Detail
             );
         }
     }

@@ -14,10 +14,10 @@ internal sealed class InProcessSequence(InProcessInvoker invoker, string name, b
 
     public ValueTask<long> NextAsync(string? idempotencyKey = null, CancellationToken cancellationToken = default)
     {
-        var command = CreateNextCommand(1, idempotencyKey);
+        var command = CreateNextIdsCommand(1, idempotencyKey);
         return OrdoClientTelemetry.IsEnabled
             ? GetFirstIdAsync(AllocateWithTelemetryAsync(command, cancellationToken))
-            : invoker.AllocateAsync(command, static (in result) => result.FirstValue, cancellationToken);
+            : invoker.SubmitNextOrPublishAsync(command, static (in result) => result.FirstValue, cancellationToken);
     }
 
     public ValueTask<IdRange> NextAsync(
@@ -26,7 +26,7 @@ internal sealed class InProcessSequence(InProcessInvoker invoker, string name, b
         CancellationToken cancellationToken = default
     )
     {
-        var command = CreateNextCommand(count, idempotencyKey);
+        var command = CreateNextIdsCommand(count, idempotencyKey);
         return OrdoClientTelemetry.IsEnabled
             ? AllocateWithTelemetryAsync(command, cancellationToken)
             : AllocateIdsAsync(command, cancellationToken);
@@ -41,7 +41,7 @@ internal sealed class InProcessSequence(InProcessInvoker invoker, string name, b
     {
         ClientLimits.CheckSequenceSettings(start, step, keyRetention);
         var retentionMs = keyRetention is { } retention ? (long)retention.TotalMilliseconds : (long?)null;
-        var result = await invoker.ExecuteAsync(
+        var result = await invoker.ExecuteCommandAsync(
             new CreateSequenceCommand(name, start, step, retentionMs),
             isIdempotent: true,
             cancellationToken
@@ -101,7 +101,7 @@ internal sealed class InProcessSequence(InProcessInvoker invoker, string name, b
         ClientLimits.CheckKeyRetention(keyRetention);
         return ClientModelMapper.ToSequenceInfo(
             name,
-            await invoker.ExecuteAsync(
+            await invoker.ExecuteCommandAsync(
                 new SetKeyRetentionCommand(name, (long)keyRetention.TotalMilliseconds),
                 isIdempotent: true,
                 cancellationToken
@@ -113,7 +113,7 @@ internal sealed class InProcessSequence(InProcessInvoker invoker, string name, b
         ReadLevel readLevel = ReadLevel.Linearizable,
         CancellationToken cancellationToken = default
     ) =>
-        invoker.ReadAsync(
+        invoker.ReadStateAsync(
             state => state.Sequences.TryGet(name, out var found) ? ClientModelMapper.ToSequenceInfo(found) : null,
             readLevel,
             cancellationToken
@@ -127,9 +127,9 @@ internal sealed class InProcessSequence(InProcessInvoker invoker, string name, b
     {
         ArgumentNullException.ThrowIfNull(idempotencyKey);
         ClientLimits.CheckIdempotencyKey(idempotencyKey);
-        var found = await invoker.ReadAsync(
+        var found = await invoker.ReadStateAsync(
             state =>
-                state.Sequences.TryGetKey(name, idempotencyKey, state.TimeMs, out var keyInfo)
+                state.Sequences.TryGetIdempotencyKeyInfo(name, idempotencyKey, state.TimeMs, out var keyInfo)
                     ? keyInfo
                     : (IdempotencyKeyInfo?)null,
             readLevel,
@@ -139,14 +139,16 @@ internal sealed class InProcessSequence(InProcessInvoker invoker, string name, b
             : record.IsVoided
                 ? throw new OrdoRejectedException(
                     OrdoErrorCode.NumberVoided,
-                    CommandProblems.FromRegisterResult(SequencesService.CreateVoidedResult(record), name, "").Detail
+                    CommandProblemFactory
+                        .FromRegisterResult(SequencesService.CreateVoidedResult(record), name, "")
+                        .Detail
                 )
             : ClientModelMapper.ToIdRange(record);
     }
 
     public async Task<bool> RemoveAsync(CancellationToken cancellationToken = default)
     {
-        var result = await invoker.ExecuteAsync(
+        var result = await invoker.ExecuteCommandAsync(
             new RemoveSequenceCommand(name),
             isIdempotent: false,
             cancellationToken
@@ -168,14 +170,18 @@ internal sealed class InProcessSequence(InProcessInvoker invoker, string name, b
     ) =>
         command.Validate() is { } error
             ? throw new OrdoRejectedException(OrdoErrorCode.InvalidRequest, error)
-            : invoker.ExecuteAsync(command, isIdempotent, cancellation);
+            : invoker.ExecuteCommandAsync(command, isIdempotent, cancellation);
 
     private ValueTask<IdRange> AllocateIdsAsync(Command command, CancellationToken cancellation) =>
-        invoker.AllocateAsync(command, static (in result) => ClientModelMapper.ToIdRange(result), cancellation);
+        invoker.SubmitNextOrPublishAsync(
+            command,
+            static (in result) => ClientModelMapper.ToIdRange(result),
+            cancellation
+        );
 
-    private NextIdsCommand CreateNextCommand(int count, string? key)
+    private NextIdsCommand CreateNextIdsCommand(int count, string? key)
     {
-        ClientLimits.CheckCount(count);
+        ClientLimits.CheckIdCount(count);
         ClientLimits.CheckIdempotencyKey(key);
         return new NextIdsCommand(name, count, !mustExist, key);
     }

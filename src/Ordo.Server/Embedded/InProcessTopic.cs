@@ -22,7 +22,7 @@ internal sealed class InProcessTopic(InProcessInvoker invoker, string name, bool
     )
     {
         ClientLimits.CheckMessage(data, contentType);
-        return invoker.AllocateAsync(
+        return invoker.SubmitNextOrPublishAsync(
             CreatePublishCommand([CopyMessage(data, contentType)], idempotencyKey),
             static (in result) => result.FirstValue,
             cancellationToken
@@ -36,7 +36,7 @@ internal sealed class InProcessTopic(InProcessInvoker invoker, string name, bool
     )
     {
         ClientLimits.CheckMessages(messages);
-        return invoker.AllocateAsync(
+        return invoker.SubmitNextOrPublishAsync(
             CreatePublishCommand(
                 [.. messages.Select(static message => CopyMessage(message.Data, message.ContentType))],
                 idempotencyKey
@@ -84,14 +84,14 @@ internal sealed class InProcessTopic(InProcessInvoker invoker, string name, bool
         ReadLevel readLevel = ReadLevel.Linearizable,
         CancellationToken cancellationToken = default
     ) =>
-        invoker.ReadAsync(
+        invoker.ReadStateAsync(
             state => state.Topics.Find(name) is { } found ? ClientModelMapper.ToTopicInfo(found) : null,
             readLevel,
             cancellationToken
         );
 
     public async Task<bool> RemoveAsync(CancellationToken cancellationToken = default) =>
-        (await invoker.ExecuteAsync(new RemoveTopicCommand(name), isIdempotent: false, cancellationToken)).Status
+        (await invoker.ExecuteCommandAsync(new RemoveTopicCommand(name), isIdempotent: false, cancellationToken)).Status
         != CommandStatus.NotFound;
 
     public Task SetConsumerOffsetAsync(
@@ -103,7 +103,7 @@ internal sealed class InProcessTopic(InProcessInvoker invoker, string name, bool
     {
         ClientLimits.CheckName(consumer, "consumer");
         ClientLimits.CheckOffset(cursor.Offset, min: 0);
-        return invoker.ExecuteAsync(
+        return invoker.ExecuteCommandAsync(
             new SetConsumerOffsetCommand(name, consumer, cursor.Offset, allowRewind, cursor.TopicId),
             isIdempotent: true,
             cancellationToken
@@ -113,7 +113,7 @@ internal sealed class InProcessTopic(InProcessInvoker invoker, string name, bool
     public Task SkipAsync(long offset, ulong topicId, CancellationToken cancellationToken = default)
     {
         ClientLimits.CheckOffset(offset, min: 1);
-        return invoker.ExecuteAsync(
+        return invoker.ExecuteCommandAsync(
             new SkipMessageCommand(name, offset, topicId),
             isIdempotent: true,
             cancellationToken
@@ -131,14 +131,14 @@ internal sealed class InProcessTopic(InProcessInvoker invoker, string name, bool
         for (var position = 0; position < state.Length || part == 0; position += ClientLimits.CheckpointPartBytes)
         {
             var bytes = state[position..Math.Min(state.Length, position + ClientLimits.CheckpointPartBytes)];
-            await invoker.ExecuteAsync(
+            await invoker.ExecuteCommandAsync(
                 new CheckpointPartCommand(name, uploadId, part++, bytes),
                 isIdempotent: false,
                 cancellationToken
             );
         }
 
-        await invoker.ExecuteAsync(
+        await invoker.ExecuteCommandAsync(
             new SealCheckpointCommand(name, uploadId, part, offset, topicId),
             isIdempotent: false,
             cancellationToken
@@ -146,9 +146,17 @@ internal sealed class InProcessTopic(InProcessInvoker invoker, string name, bool
     }
 
     public async Task<TopicCheckpoint?> GetCheckpointAsync(CancellationToken cancellationToken = default) =>
-        await invoker.ReadAsync(state => state.Topics.FindCheckpoint(name), ReadLevel.Linearizable, cancellationToken)
+        await invoker.ReadStateAsync(
+            state => state.Topics.FindCheckpoint(name),
+            ReadLevel.Linearizable,
+            cancellationToken
+        )
             is { } found
-            ? new TopicCheckpoint(found.Offset, ClientModelMapper.ConcatenateParts(found.Parts), found.TopicId)
+            ? new TopicCheckpoint(
+                found.Offset,
+                ClientModelMapper.ConcatenateCheckpointParts(found.Parts),
+                found.TopicId
+            )
             : null;
 
     private static MessageContent CopyMessage(ReadOnlyMemory<byte> data, string type) => new(data.ToArray(), type);
@@ -171,7 +179,11 @@ internal sealed class InProcessTopic(InProcessInvoker invoker, string name, bool
             (long)(retention.MaxAge?.TotalMilliseconds ?? 0),
             retention.RequireCheckpoint
         );
-        await invoker.ExecuteAsync(new SetTopicCommand(name, requested, isUpdate), isIdempotent: true, cancellation);
+        await invoker.ExecuteCommandAsync(
+            new SetTopicCommand(name, requested, isUpdate),
+            isIdempotent: true,
+            cancellation
+        );
         return await GetAsync(ReadLevel.Local, cancellation)
             ?? throw new OrdoRejectedException(OrdoErrorCode.TopicNotFound, $"The topic '{name}' was removed at once.");
     }

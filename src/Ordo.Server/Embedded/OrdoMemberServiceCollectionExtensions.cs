@@ -48,7 +48,7 @@ public static class OrdoMemberServiceCollectionExtensions
         ArgumentNullException.ThrowIfNull(services);
         if (configure is not null)
         {
-            services.AddSingleton(new OrdoMemberSetup(configure));
+            services.AddSingleton(new MemberOptionsConfigurator(configure));
         }
 
         if (services.Any(service => service.ServiceType == typeof(EmbeddedMember)))

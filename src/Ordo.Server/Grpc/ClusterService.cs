@@ -17,12 +17,12 @@ internal sealed class ClusterService(MemberHost host, int selfId, TimeSpan deadl
         ServerCallContext context
     )
     {
-        var caller = Caller.From(context.GetHttpContext());
+        var caller = Caller.FromHttpContext(context.GetHttpContext());
         GrpcFrontEnd.ThrowIfProblem(await caller.AuthorizeAsync(Permission.Admin, "", deadline));
         int? target = request.To == 0 ? null : (int)request.To;
         if (target is { } targetId && (await host.GetClusterStatusAsync()).Members.All(member => member.Id != targetId))
         {
-            throw GrpcError.Invalid($"There is no member {target}.").ToException();
+            throw GrpcError.InvalidArgument($"There is no member {target}.").ToException();
         }
 
         var leader = await host.TransferLeaderAsync(target);
@@ -39,35 +39,37 @@ internal sealed class ClusterService(MemberHost host, int selfId, TimeSpan deadl
         ServerCallContext context
     )
     {
-        var caller = Caller.From(context.GetHttpContext());
+        var caller = Caller.FromHttpContext(context.GetHttpContext());
         GrpcFrontEnd.ThrowIfProblem(await MembershipEndpoint.AuthorizeAsync(caller, deadline));
         var changeRequest = request.ChangeCase switch
         {
-            ChangeMembersRequest.ChangeOneofCase.Add => new MembershipEndpoint.ChangeRequest(
+            ChangeMembersRequest.ChangeOneofCase.Add => new MembershipEndpoint.MembershipChangeRequest(
                 request.Add,
                 IsLearner: false,
                 Change: null
             ),
-            ChangeMembersRequest.ChangeOneofCase.AddLearner => new MembershipEndpoint.ChangeRequest(
+            ChangeMembersRequest.ChangeOneofCase.AddLearner => new MembershipEndpoint.MembershipChangeRequest(
                 request.AddLearner,
                 IsLearner: true,
                 Change: null
             ),
             ChangeMembersRequest.ChangeOneofCase.Promote => ToRequest(
-                new MembershipChange.Promote((int)request.Promote)
+                new MembershipChange.PromoteLearner((int)request.Promote)
             ),
-            ChangeMembersRequest.ChangeOneofCase.Remove => ToRequest(new MembershipChange.Remove((int)request.Remove)),
+            ChangeMembersRequest.ChangeOneofCase.Remove => ToRequest(
+                new MembershipChange.RemoveMember((int)request.Remove)
+            ),
             ChangeMembersRequest.ChangeOneofCase.Replace => ToRequest(
-                new MembershipChange.Replace((int)request.Replace)
+                new MembershipChange.ReplaceMember((int)request.Replace)
             ),
-            _ => throw GrpcError.Invalid("The request names no change.").ToException(),
+            _ => throw GrpcError.InvalidArgument("The request names no change.").ToException(),
         };
         var (member, failure) = await changeRequest.ExecuteAsync(host, caller.Principal, deadline);
         return failure is { } failed
             ? throw GrpcError.From(failed).ToException()
             : new ChangeMembersReply { Member = (uint)member };
 
-        static MembershipEndpoint.ChangeRequest ToRequest(MembershipChange change) =>
+        static MembershipEndpoint.MembershipChangeRequest ToRequest(MembershipChange change) =>
             new(AddressToAdd: null, IsLearner: false, change);
     }
 

@@ -15,7 +15,7 @@ internal readonly record struct GrpcError(Status Status, string Reason)
 
     public static GrpcError From(in CommandResult result, Command command)
     {
-        var problem = CommandProblems.FromResult(result, command);
+        var problem = CommandProblemFactory.FromResult(result, command);
         return new GrpcError(new Status(ToStatusCode(result.Status, problem.Status), problem.Detail), problem.Code);
     }
 
@@ -32,7 +32,7 @@ internal readonly record struct GrpcError(Status Status, string Reason)
         };
 
     /// <summary>Converts the reason why a call was not authorized.</summary>
-    public static GrpcError From(in Problem problem) =>
+    public static GrpcError From(in HttpProblem problem) =>
         new(
             new Status(
                 problem.Status switch
@@ -54,10 +54,10 @@ internal readonly record struct GrpcError(Status Status, string Reason)
     {
         if (page.Kind == TopicPageKind.TopicNotFound)
         {
-            return NotFound("topic-not-found", CommandProblems.UnknownTopic(topic).Detail);
+            return NotFound("topic-not-found", CommandProblemFactory.UnknownTopic(topic).Detail);
         }
 
-        var problem = CommandProblems.OffsetOutOfRange(page, topic);
+        var problem = CommandProblemFactory.OffsetOutOfRange(page, topic);
         return new GrpcError(new Status(StatusCode.OutOfRange, problem.Detail), problem.Code)
         {
             ExtraTrailers = new Metadata
@@ -69,7 +69,8 @@ internal readonly record struct GrpcError(Status Status, string Reason)
         };
     }
 
-    public static GrpcError Invalid(string detail) => new(new Status(StatusCode.InvalidArgument, detail), "invalid");
+    public static GrpcError InvalidArgument(string detail) =>
+        new(new Status(StatusCode.InvalidArgument, detail), "invalid");
 
     public static GrpcError NotFound(string reason, string detail) =>
         new(new Status(StatusCode.NotFound, detail), reason);

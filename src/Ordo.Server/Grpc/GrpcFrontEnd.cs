@@ -21,7 +21,7 @@ internal sealed class GrpcFrontEnd(MemberHost host, TimeSpan deadline)
     {
         if (error is not null)
         {
-            throw GrpcError.Invalid(error).ToException();
+            throw GrpcError.InvalidArgument(error).ToException();
         }
     }
 
@@ -33,15 +33,19 @@ internal sealed class GrpcFrontEnd(MemberHost host, TimeSpan deadline)
         return request.Limit == 0 ? MaxPageSize : (int)request.Limit;
     }
 
-    public async Task<CommandResult> SubmitAsync(Command command, SessionRequest? session, ServerCallContext context)
+    public async Task<CommandResult> SubmitCommandAsync(
+        Command command,
+        SessionRequest? session,
+        ServerCallContext context
+    )
     {
         var request = session is null
             ? (SessionRequestId?)null
             : new SessionRequestId(session.SessionId, session.Number, session.LowestPending);
-        var (permission, name) = CommandPermissions.GetRequired(command);
+        var (permission, name) = CommandPermissions.GetRequiredPermissionAndTarget(command);
         await RequirePermissionAsync(permission, name, context);
         ThrowIfInvalid(command.Validate() ?? request?.Validate());
-        var principal = Caller.From(context.GetHttpContext()).Principal;
+        var principal = Caller.FromHttpContext(context.GetHttpContext()).Principal;
         var outcome = await host.SubmitAsync(principal, command, request, GetTimeout(context));
         ThrowIfFailed(outcome.Failure);
         return outcome.Result.Status == CommandStatus.Ok
@@ -51,7 +55,7 @@ internal sealed class GrpcFrontEnd(MemberHost host, TimeSpan deadline)
 
     /// <param name="name">What is read; empty for everything.</param>
     /// <param name="validationError">What is wrong with the request.</param>
-    public async Task<T> ReadAsync<T>(
+    public async Task<T> ReadStateAsync<T>(
         string name,
         Func<OrdoState, T> read,
         ReadLevel level,
@@ -64,8 +68,8 @@ internal sealed class GrpcFrontEnd(MemberHost host, TimeSpan deadline)
         ThrowIfInvalid(
             Enum.IsDefined(level) ? null : $"level is {(int)level}; allowed: 0 (linearizable) and 1 (local)."
         );
-        var caller = Caller.From(context.GetHttpContext());
-        var (outcome, denial) = await caller.ReadAsync(
+        var caller = Caller.FromHttpContext(context.GetHttpContext());
+        var (outcome, denial) = await caller.ReadStateAndAuthorizeAsync(
             Permission.Read,
             name,
             read,
@@ -82,9 +86,12 @@ internal sealed class GrpcFrontEnd(MemberHost host, TimeSpan deadline)
         Permission permission,
         string name,
         ServerCallContext context
-    ) => ThrowIfProblem(await Caller.From(context.GetHttpContext()).CheckPermissionWithCatchUpAsync(permission, name));
+    ) =>
+        ThrowIfProblem(
+            await Caller.FromHttpContext(context.GetHttpContext()).CheckPermissionWithCatchUpAsync(permission, name)
+        );
 
-    public static void ThrowIfProblem(Problem? denial)
+    public static void ThrowIfProblem(HttpProblem? denial)
     {
         if (denial is { } problem)
         {

@@ -34,13 +34,13 @@ internal static class GrpcServices
         ));
         services.AddGrpc(grpc =>
         {
-            grpc.MaxReceiveMessageSize = NextStreamHandler.MaxFrameBytes;
+            grpc.MaxReceiveMessageSize = NextIdsStreamHandler.MaxFrameBytes;
             grpc.IgnoreUnknownServices = true; // Other paths belong to REST, which says what it has there.
         });
         services.AddGrpcReflection();
     }
 
-    public static void Map(IEndpointRouteBuilder routes)
+    public static void MapEndpoints(IEndpointRouteBuilder routes)
     {
         // What a call needs on its names, GrpcFrontEnd sees to.
         // Messages have their own limit: that of bodies would end a call without saying why.

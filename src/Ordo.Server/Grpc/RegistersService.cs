@@ -35,21 +35,28 @@ internal sealed class RegistersService(GrpcFrontEnd frontEnd) : Registers.Regist
             request.KeyRetentionMs == 0 ? null : request.KeyRetentionMs,
             request.PeriodStartIds.Count == 0 ? null : request.PeriodStartIds.ToDictionary()
         );
-        return SequencesService.ToDto(request.Name, await frontEnd.SubmitAsync(command, request.Session, context));
+        return SequencesService.ToDto(
+            request.Name,
+            await frontEnd.SubmitCommandAsync(command, request.Session, context)
+        );
     }
 
     public override async Task<NextReply> Issue(IssueRequest request, ServerCallContext context) =>
         SequencesService.ToDto(
-            await frontEnd.SubmitAsync(ToCommand(request.Name, request.Issue, request.Key), request.Session, context)
+            await frontEnd.SubmitCommandAsync(
+                ToCommand(request.Name, request.Issue, request.Key),
+                request.Session,
+                context
+            )
         );
 
     public override async Task<VoidReply> Void(VoidRequest request, ServerCallContext context)
     {
-        var result = await frontEnd.SubmitAsync(
+        var result = await frontEnd.SubmitCommandAsync(
             new VoidNumberCommand(request.Name, request.Number, request.Reason),
             request.Session,
             context
         );
-        return new VoidReply { Number = result.Template!.Format(result.FirstValue) };
+        return new VoidReply { Number = result.NumberTemplate!.Format(result.FirstValue) };
     }
 }

@@ -20,7 +20,12 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
         IServerStreamWriter<NextReplyFrame> responseStream,
         ServerCallContext context
     ) =>
-        new NextStreamHandler(frontEnd.Host, Caller.From(context.GetHttpContext()), deadline, stopping).RunAsync(
+        new NextIdsStreamHandler(
+            frontEnd.Host,
+            Caller.FromHttpContext(context.GetHttpContext()),
+            deadline,
+            stopping
+        ).RunAsync(
             requestStream,
             responseStream,
             context.GetHttpContext().Request.BodyReader,
@@ -38,7 +43,7 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
             !request.MustExist,
             request.Key.Length == 0 ? null : request.Key
         );
-        return ToDto(await frontEnd.SubmitAsync(command, request.Session, context));
+        return ToDto(await frontEnd.SubmitCommandAsync(command, request.Session, context));
     }
 
     public override async Task<Sequence> Create(CreateRequest request, ServerCallContext context)
@@ -49,13 +54,13 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
             request.Step == 0 ? 1 : request.Step,
             request.KeyRetentionMs == 0 ? null : request.KeyRetentionMs
         );
-        return ToDto(request.Name, await frontEnd.SubmitAsync(command, request.Session, context));
+        return ToDto(request.Name, await frontEnd.SubmitCommandAsync(command, request.Session, context));
     }
 
     public override async Task<Sequence> SetKeyRetention(SetKeyRetentionRequest request, ServerCallContext context) =>
         ToDto(
             request.Name,
-            await frontEnd.SubmitAsync(
+            await frontEnd.SubmitCommandAsync(
                 new SetKeyRetentionCommand(request.Name, request.KeyRetentionMs),
                 request.Session,
                 context
@@ -64,7 +69,7 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
 
     public override async Task<Sequence> Get(GetRequest request, ServerCallContext context)
     {
-        var (found, sequence) = await frontEnd.ReadAsync(
+        var (found, sequence) = await frontEnd.ReadStateAsync(
             request.Name,
             state => (state.Sequences.TryGet(request.Name, out var info), info),
             request.Level,
@@ -79,7 +84,7 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
     public override async Task<ListReply> List(ListRequest request, ServerCallContext context)
     {
         var limit = GrpcFrontEnd.GetPageSize(request);
-        var sequences = await frontEnd.ReadAsync(
+        var sequences = await frontEnd.ReadStateAsync(
             "",
             state => state.Sequences.List(request.After, limit),
             request.Level,
@@ -90,15 +95,16 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
 
     public override async Task<RemoveReply> Remove(RemoveRequest request, ServerCallContext context)
     {
-        await frontEnd.SubmitAsync(new RemoveSequenceCommand(request.Name), request.Session, context);
+        await frontEnd.SubmitCommandAsync(new RemoveSequenceCommand(request.Name), request.Session, context);
         return new RemoveReply();
     }
 
     public override async Task<NextReply> GetKey(GetKeyRequest request, ServerCallContext context)
     {
-        var (found, key) = await frontEnd.ReadAsync(
+        var (found, key) = await frontEnd.ReadStateAsync(
             request.Name,
-            state => (state.Sequences.TryGetKey(request.Name, request.Key, state.TimeMs, out var info), info),
+            state =>
+                (state.Sequences.TryGetIdempotencyKeyInfo(request.Name, request.Key, state.TimeMs, out var info), info),
             request.Level,
             context,
             SequenceName.Validate(request.Name) ?? IdempotencyKeyRules.Validate(request.Key)
@@ -113,10 +119,10 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
                     {
                         FirstValue = key.FirstId,
                         LastValue = key.LastId,
-                        Step = key.Step,
+                        SequenceStep = key.Step,
                         KeyExpiresAtMs = key.ExpiresAtMs,
                         IsReplayedByKey = true,
-                        Template = key.Template,
+                        NumberTemplate = key.NumberTemplate,
                     }
                 )
             : throw GrpcError
@@ -125,11 +131,14 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
     }
 
     public override async Task<OpenSessionReply> OpenSession(OpenSessionRequest request, ServerCallContext context) =>
-        new() { SessionId = (await frontEnd.SubmitAsync(new OpenSessionCommand(), session: null, context)).SessionId };
+        new()
+        {
+            SessionId = (await frontEnd.SubmitCommandAsync(new OpenSessionCommand(), session: null, context)).SessionId,
+        };
 
     public override async Task<CloseSessionReply> CloseSession(CloseSessionRequest request, ServerCallContext context)
     {
-        await frontEnd.SubmitAsync(new CloseSessionCommand(request.SessionId), session: null, context);
+        await frontEnd.SubmitCommandAsync(new CloseSessionCommand(request.SessionId), session: null, context);
         return new CloseSessionReply();
     }
 
@@ -140,7 +149,7 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
             Status = CommandStatus.NumberVoided,
             FirstValue = key.FirstId,
             LastValue = key.LastId,
-            Template = key.Template,
+            NumberTemplate = key.NumberTemplate,
         };
 
     internal static NextReply ToDto(CommandResult result) =>
@@ -148,11 +157,11 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
         {
             First = result.FirstValue,
             Last = result.LastValue,
-            Step = result.Step,
+            Step = result.SequenceStep,
             KeyExpiresMs = result.KeyExpiresAtMs,
             Replayed = result.IsReplayedByKey,
-            Text = result.Template?.FormatLines(result.FirstValue, result.LastValue) ?? "",
-            Date = result.Template?.DateText ?? "",
+            Text = result.NumberTemplate?.FormatRangeAsLines(result.FirstValue, result.LastValue) ?? "",
+            Date = result.NumberTemplate?.DateText ?? "",
         };
 
     internal static Sequence ToDto(string name, in CommandResult result) =>
@@ -160,7 +169,7 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
         {
             Name = name,
             Start = result.SequenceStart,
-            Step = result.Step,
+            Step = result.SequenceStep,
             Last = result.LastValue,
             KeyRetentionMs = result.KeyRetentionMs,
             Existed = result.AlreadyExisted,

@@ -26,7 +26,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
     public override async Task<PublishReply> Publish(PublishRequest request, ServerCallContext context)
     {
         var command = ToCommand(request.Topic, ToMessageContents(request.Publication), request.MustExist, request.Key);
-        var result = await frontEnd.SubmitAsync(command, request.Session, context);
+        var result = await frontEnd.SubmitCommandAsync(command, request.Session, context);
         return new PublishReply
         {
             First = result.FirstValue,
@@ -61,7 +61,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
             frontEnd.GetTimeout(context)
         )
         {
-            WaitsForTopic = request.WaitForTopic,
+            WaitsForTopicCreation = request.WaitForTopic,
         };
         try
         {
@@ -83,7 +83,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
                 requested.RequireCheckpoint
             )
             : default;
-        var result = await frontEnd.SubmitAsync(
+        var result = await frontEnd.SubmitCommandAsync(
             new SetTopicCommand(request.Name, retention, request.Change),
             request.Session,
             context
@@ -104,7 +104,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
             Topics =
             {
                 (
-                    await frontEnd.ReadAsync(
+                    await frontEnd.ReadStateAsync(
                         "",
                         state => state.Topics.List(request.After, limit),
                         request.Level,
@@ -117,7 +117,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
 
     public override async Task<RemoveReply> Remove(RemoveRequest request, ServerCallContext context)
     {
-        await frontEnd.SubmitAsync(new RemoveTopicCommand(request.Name), request.Session, context);
+        await frontEnd.SubmitCommandAsync(new RemoveTopicCommand(request.Name), request.Session, context);
         return new RemoveReply();
     }
 
@@ -126,7 +126,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
         ServerCallContext context
     )
     {
-        await frontEnd.SubmitAsync(
+        await frontEnd.SubmitCommandAsync(
             new SetConsumerOffsetCommand(
                 request.Topic,
                 request.Consumer,
@@ -142,7 +142,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
 
     public override async Task<SkipReply> Skip(SkipRequest request, ServerCallContext context)
     {
-        await frontEnd.SubmitAsync(
+        await frontEnd.SubmitCommandAsync(
             new SkipMessageCommand(request.Topic, request.Offset, request.TopicId),
             request.Session,
             context
@@ -169,13 +169,13 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
                     request.TopicId
                 )
                 : new CheckpointPartCommand(request.Topic, request.Upload, (int)request.Part, request.Data.Memory);
-        await frontEnd.SubmitAsync(command, request.Session, context);
+        await frontEnd.SubmitCommandAsync(command, request.Session, context);
         return new SaveCheckpointReply();
     }
 
     public override async Task<CheckpointPart> LoadCheckpoint(LoadCheckpointRequest request, ServerCallContext context)
     {
-        var found = await frontEnd.ReadAsync(
+        var found = await frontEnd.ReadStateAsync(
             request.Topic,
             state => (state.Topics.Find(request.Topic), state.Topics.FindCheckpoint(request.Topic, request.Offset)),
             ReadLevel.Linearizable,
@@ -276,7 +276,13 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
     }
 
     private async Task<Topic> GetTopicAsync(string name, ReadLevel level, ServerCallContext context) =>
-        await frontEnd.ReadAsync(name, state => state.Topics.Find(name), level, context, TopicRules.ValidateName(name))
+        await frontEnd.ReadStateAsync(
+            name,
+            state => state.Topics.Find(name),
+            level,
+            context,
+            TopicRules.ValidateName(name)
+        )
             is { } found
             ? ToDto(found)
             : throw GrpcError.NotFound("topic-not-found", $"There is no topic '{name}'.").ToException();

@@ -43,7 +43,7 @@ internal sealed class ValidatingServiceBinder(ServiceBinderBase binder) : Servic
             catch (InvalidProtocolBufferException)
             {
                 throw GrpcError
-                    .Invalid("The message is not the one that the .proto has for this method.")
+                    .InvalidArgument("The message is not the one that the .proto has for this method.")
                     .ToException();
             }
         });

@@ -19,51 +19,51 @@ internal sealed class AccessEndpoints(HttpFrontEnd frontEnd)
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        var name = ApiDocs.PathParameter("name", ApiSchemas.Name, "The user.");
+        var name = ApiDocs.PathParameter("name", OpenApiSchemas.ResourceName, "The user.");
         routes
-            .MapGet("/v1/access", ListAsync)
+            .MapGet("/v1/access", ListUsersAsync)
             .RequirePermission(Permission.Admin)
             .WithApiDocs(
-                ListAsync,
+                ListUsersAsync,
                 "access",
                 "listUsers",
                 "Who may do what; without users everybody may do everything.",
                 ApiDocs.ReadLevelParameter(),
-                ApiDocs.Response(200, "By name.", ApiSchemas.UserList),
+                ApiDocs.DescribeResponse(200, "By name.", OpenApiSchemas.UserList),
                 ApiDocs.ProblemResponses(400, 503)
             );
         routes
-            .MapPut("/v1/access/{name}", SetAsync)
+            .MapPut("/v1/access/{name}", SetUserAsync)
             .RequirePermission(Permission.Admin, onAllNames: true)
             .WithApiDocs(
-                SetAsync,
+                SetUserAsync,
                 "access",
                 "setUser",
                 "Gives a user rights instead of those it had. The first user must be an admin on everything.",
                 name,
                 ApiDocs.SessionParameters(),
-                ApiDocs.Body(ApiSchemas.SetUserRequest),
-                ApiDocs.Response(200, "It holds for every member.", ApiSchemas.User),
+                ApiDocs.DescribeRequestBody(OpenApiSchemas.SetUserRequest),
+                ApiDocs.DescribeResponse(200, "It holds for every member.", OpenApiSchemas.User),
                 ApiDocs.ProblemResponses(400, 409, 413, 415, 503, 504)
             );
         routes
-            .MapDelete("/v1/access/{name}", RemoveAsync)
+            .MapDelete("/v1/access/{name}", RemoveUserAsync)
             .RequirePermission(Permission.Admin, onAllNames: true)
             .WithApiDocs(
-                RemoveAsync,
+                RemoveUserAsync,
                 "access",
                 "removeUser",
                 "Takes all rights from a user.",
                 name,
                 ApiDocs.SessionParameters(),
-                ApiDocs.Response(204, "It was removed."),
+                ApiDocs.DescribeResponse(204, "It was removed."),
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
             );
     }
 
-    private async Task ListAsync(HttpContext context)
+    private async Task ListUsersAsync(HttpContext context)
     {
-        if (await frontEnd.ReadAsync(context, state => state.Access.Users) is { } users)
+        if (await frontEnd.ReadStateAsync(context, state => state.Access.Users) is { } users)
         {
             JsonResponse.Write(context.Response, writer =>
             {
@@ -80,10 +80,10 @@ internal sealed class AccessEndpoints(HttpFrontEnd frontEnd)
         }
     }
 
-    private async Task SetAsync(HttpContext context)
+    private async Task SetUserAsync(HttpContext context)
     {
         var name = (string)context.Request.RouteValues["name"]!;
-        if (await frontEnd.SubmitAsync<SetAccessCommand>(context, name, TryReadBody) is not null)
+        if (await frontEnd.SubmitCommandAsync<SetAccessCommand>(context, name, TryReadBody) is not null)
         {
             // This is not an authorized read, because an admin may just have replaced the token of this request.
             var user = frontEnd.Host.Users.FirstOrDefault(user => user.Name == name)
@@ -92,7 +92,7 @@ internal sealed class AccessEndpoints(HttpFrontEnd frontEnd)
         }
     }
 
-    private Task RemoveAsync(HttpContext context) =>
+    private Task RemoveUserAsync(HttpContext context) =>
         frontEnd.SubmitWithoutBodyAsync(
             context,
             new SetAccessCommand((string)context.Request.RouteValues["name"]!, default, [])
@@ -102,13 +102,13 @@ internal sealed class AccessEndpoints(HttpFrontEnd frontEnd)
         string name,
         ReadOnlySequence<byte> json,
         out SetAccessCommand command,
-        out Problem problem
+        out HttpProblem problem
     )
     {
         command = new SetAccessCommand(name, default, []);
         var error =
             TryParseUser(json, ref command) && command.Rules.Count > 0 ? command.Validate() : InvalidBodyMessage;
-        problem = error is null ? default : Problem.Invalid(error);
+        problem = error is null ? default : HttpProblem.Invalid(error);
         return error is null;
     }
 
@@ -144,7 +144,7 @@ internal sealed class AccessEndpoints(HttpFrontEnd frontEnd)
             }
 
             command = command with { Rules = rules };
-            return rules.TrueForAll(rule => rule.Prefix is not null);
+            return rules.TrueForAll(rule => rule.NamePrefix is not null);
         }
         catch (Exception failure)
             when (failure is JsonException or InvalidOperationException or FormatException or ArgumentNullException)
@@ -162,7 +162,7 @@ internal sealed class AccessEndpoints(HttpFrontEnd frontEnd)
             writer.WriteStartArray(PropertyNames[(int)permission]);
             foreach (var rule in user.Rules.Where(rule => rule.Permission == permission))
             {
-                writer.WriteStringValue(rule.Prefix);
+                writer.WriteStringValue(rule.NamePrefix);
             }
 
             writer.WriteEndArray();

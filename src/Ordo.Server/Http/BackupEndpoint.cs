@@ -22,26 +22,26 @@ internal sealed class BackupEndpoint(HttpFrontEnd frontEnd)
 
     public void Map(IEndpointRouteBuilder routes) =>
         routes
-            .MapGet("/v1/cluster/backup", SendAsync)
+            .MapGet("/v1/cluster/backup", SendBackupAsync)
             .RequirePermission(Permission.Admin)
             .WithApiDocs(
-                SendAsync,
+                SendBackupAsync,
                 "cluster",
                 "getBackup",
                 "All that the cluster holds, at one position: what 'ordo restore' makes a new cluster from.",
                 ApiDocs.ReadLevelParameter(),
-                ApiDocs.Response(
+                ApiDocs.DescribeResponse(
                     200,
                     "The backup. Its last four bytes are a checksum of all before them, so that one that is cut off is known.",
                     ContentType,
-                    ApiSchemas.Bytes
+                    OpenApiSchemas.Bytes
                 ),
                 ApiDocs.ProblemResponses(400, 503)
             );
 
-    private async Task SendAsync(HttpContext context)
+    private async Task SendBackupAsync(HttpContext context)
     {
-        if (await frontEnd.ReadAsync(context, state => state.CreateSnapshot()) is not { } snapshot)
+        if (await frontEnd.ReadStateAsync(context, state => state.CreateSnapshot()) is not { } snapshot)
         {
             return;
         }

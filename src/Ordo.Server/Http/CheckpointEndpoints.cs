@@ -19,47 +19,47 @@ internal sealed class CheckpointEndpoints(HttpFrontEnd frontEnd)
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        var name = ApiDocs.PathParameter("name", ApiSchemas.Name, "The topic.");
+        var name = ApiDocs.PathParameter("name", OpenApiSchemas.ResourceName, "The topic.");
         routes
-            .MapGet("/v1/topics/{name}/checkpoint", LoadAsync)
+            .MapGet("/v1/topics/{name}/checkpoint", GetCheckpointAsync)
             .WithApiDocs(
-                LoadAsync,
+                GetCheckpointAsync,
                 "topics",
                 "loadCheckpoint",
                 $"The newest checkpoint, as it was saved. The header {OffsetHeader} has the last offset that it "
                     + $"covers, and {CursorHeader} has the cursor at which to continue reading.",
                 name,
                 ApiDocs.ReadLevelParameter(),
-                ApiDocs.Response(200, "The bytes.", ContentType, ApiSchemas.Bytes),
+                ApiDocs.DescribeResponse(200, "The bytes.", ContentType, OpenApiSchemas.Bytes),
                 ApiDocs.ProblemResponses(400, 404, 503)
             );
         routes
-            .MapPut("/v1/topics/{name}/checkpoint", SaveAsync)
+            .MapPut("/v1/topics/{name}/checkpoint", SaveCheckpointAsync)
             .RequirePermission(Permission.Write)
             .WithMetadata(RequestBody.DisableServerSizeLimit)
             .WithApiDocs(
-                SaveAsync,
+                SaveCheckpointAsync,
                 "topics",
                 "saveCheckpoint",
                 "Saves a checkpoint, of 64 MiB at most. Messages for which the last two stand may go when the topic's limits say so.",
                 name,
                 ApiDocs.QueryParameter(
                     "offset",
-                    ApiSchemas.CursorOrOffset,
+                    OpenApiSchemas.CursorOrOffset,
                     "Required. The cursor after the last message that the checkpoint covers, or that message's offset. "
                         + "With a cursor, the checkpoint is rejected if the topic was recreated or restored."
                 ),
-                ApiDocs.Body(ContentType, ApiSchemas.Bytes),
-                ApiDocs.Response(204, "It was saved."),
+                ApiDocs.DescribeRequestBody(ContentType, OpenApiSchemas.Bytes),
+                ApiDocs.DescribeResponse(204, "It was saved."),
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 503, 504)
             );
     }
 
-    private async Task LoadAsync(HttpContext context)
+    private async Task GetCheckpointAsync(HttpContext context)
     {
         if (
             !TopicEndpoints.TryGetName(context, out var name)
-            || await frontEnd.ReadAsync(context, state => new CheckpointLookup(
+            || await frontEnd.ReadStateAsync(context, state => new CheckpointLookup(
                 state.Topics.Find(name) is not null,
                 state.Topics.FindCheckpoint(name)
             ))
@@ -75,11 +75,11 @@ internal sealed class CheckpointEndpoints(HttpFrontEnd frontEnd)
         }
         else if (found.Checkpoint is { } checkpoint)
         {
-            await SendAsync(context, checkpoint);
+            await SendCheckpointAsync(context, checkpoint);
         }
         else if (found.HasTopic)
         {
-            new Problem(
+            new HttpProblem(
                 StatusCodes.Status404NotFound,
                 "checkpoint-not-found",
                 $"The topic '{name}' has no checkpoint."
@@ -87,16 +87,16 @@ internal sealed class CheckpointEndpoints(HttpFrontEnd frontEnd)
         }
         else
         {
-            CommandProblems.UnknownTopic(name).Write(context.Response);
+            CommandProblemFactory.UnknownTopic(name).Write(context.Response);
         }
     }
 
-    private static async Task SendAsync(HttpContext context, TopicCheckpoint checkpoint)
+    private static async Task SendCheckpointAsync(HttpContext context, TopicCheckpoint checkpoint)
     {
         context.Response.ContentType = ContentType;
         context.Response.ContentLength = checkpoint.Parts.Sum(part => (long)part.Length);
         context.Response.Headers[OffsetHeader] = $"{checkpoint.Offset}";
-        context.Response.Headers[CursorHeader] = CursorText.Format(
+        context.Response.Headers[CursorHeader] = TopicCursorFormat.Format(
             new TopicCursor(checkpoint.TopicId, checkpoint.Offset + 1)
         );
         foreach (var part in checkpoint.Parts)
@@ -109,7 +109,7 @@ internal sealed class CheckpointEndpoints(HttpFrontEnd frontEnd)
         }
     }
 
-    private async Task SaveAsync(HttpContext context)
+    private async Task SaveCheckpointAsync(HttpContext context)
     {
         if (!TopicEndpoints.TryGetName(context, out var name))
         {
@@ -117,11 +117,11 @@ internal sealed class CheckpointEndpoints(HttpFrontEnd frontEnd)
         }
 
         var text = context.Request.Query["offset"];
-        var isCursor = CursorText.TryParse(text, out var cursor);
+        var isCursor = TopicCursorFormat.TryParse(text, out var cursor);
         var offset = cursor.NextOffset - 1;
-        if ((!isCursor && !CursorText.TryParseNumber(text, out offset)) || offset == 0)
+        if ((!isCursor && !TopicCursorFormat.TryParseNumber(text, out offset)) || offset == 0)
         {
-            Problem
+            HttpProblem
                 .Invalid(
                     $"offset is {InputText.Quote(text)}; allowed: a cursor, or a whole number from 1 to {long.MaxValue}."
                 )
@@ -135,7 +135,12 @@ internal sealed class CheckpointEndpoints(HttpFrontEnd frontEnd)
             return;
         }
 
-        var upload = new CheckpointUpload(frontEnd.Host, Caller.From(context).Principal, name, frontEnd.Deadline);
+        var upload = new CheckpointUpload(
+            frontEnd.Host,
+            Caller.FromHttpContext(context).Principal,
+            name,
+            frontEnd.RequestDeadline
+        );
         var outcome = await upload.AppendAsync(default); // Good as long as nothing went wrong; an empty checkpoint is one too.
         if (
             await RequestBody.ReadChunksAsync(context.Request, TopicRules.MaxCheckpointBytes, AppendChunkAsync) is
@@ -146,7 +151,7 @@ internal sealed class CheckpointEndpoints(HttpFrontEnd frontEnd)
             return;
         }
 
-        outcome = CheckpointUpload.IsSuccess(outcome) ? await upload.SealAsync(offset, cursor.TopicId) : outcome;
+        outcome = CheckpointUpload.IsSuccess(outcome) ? await upload.CommitAsync(offset, cursor.TopicId) : outcome;
         if (
             await frontEnd.GetResultOrWriteProblemAsync(
                 context,

@@ -19,7 +19,7 @@ internal sealed class ClusterStatusEndpoint(HttpFrontEnd frontEnd)
                 "cluster",
                 "getCluster",
                 "The members as this one sees them.",
-                ApiDocs.Response(200, "Always, also without a leader.", ApiSchemas.Cluster)
+                ApiDocs.DescribeResponse(200, "Always, also without a leader.", OpenApiSchemas.ClusterStatusResponse)
             );
 
     private async Task HandleAsync(HttpContext context)

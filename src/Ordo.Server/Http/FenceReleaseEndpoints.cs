@@ -27,9 +27,9 @@ internal sealed class FenceReleaseEndpoints(HttpFrontEnd frontEnd)
                 "sequences",
                 "releaseSequence",
                 "Lets a sequence give ids again after a restore. One that does already stays as it is.",
-                ApiDocs.PathParameter("name", ApiSchemas.Name, "The sequence."),
-                ApiDocs.Body(ApiSchemas.ReleaseRequest),
-                ApiDocs.Response(204, "It goes on."),
+                ApiDocs.PathParameter("name", OpenApiSchemas.ResourceName, "The sequence."),
+                ApiDocs.DescribeRequestBody(OpenApiSchemas.ReleaseFenceRequest),
+                ApiDocs.DescribeResponse(204, "It goes on."),
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
             );
         routes
@@ -39,8 +39,8 @@ internal sealed class FenceReleaseEndpoints(HttpFrontEnd frontEnd)
                 "cluster",
                 "releaseSequences",
                 "The same for all sequences that wait, and for names that the backup does not know.",
-                ApiDocs.Body(ApiSchemas.ReleaseRequest),
-                ApiDocs.Response(204, "They go on."),
+                ApiDocs.DescribeRequestBody(OpenApiSchemas.ReleaseFenceRequest),
+                ApiDocs.DescribeResponse(204, "They go on."),
                 ApiDocs.ProblemResponses(400, 409, 413, 415, 503, 504)
             );
     }
@@ -57,7 +57,7 @@ internal sealed class FenceReleaseEndpoints(HttpFrontEnd frontEnd)
 
     private async Task ReleaseAsync(HttpContext context, string name)
     {
-        if (await frontEnd.SubmitAsync<ReleaseFenceCommand>(context, name, TryReadBody) is not null)
+        if (await frontEnd.SubmitCommandAsync<ReleaseFenceCommand>(context, name, TryReadBody) is not null)
         {
             context.Response.StatusCode = StatusCodes.Status204NoContent;
         }
@@ -67,7 +67,7 @@ internal sealed class FenceReleaseEndpoints(HttpFrontEnd frontEnd)
         string name,
         ReadOnlySequence<byte> json,
         out ReleaseFenceCommand command,
-        out Problem problem
+        out HttpProblem problem
     )
     {
         command = new ReleaseFenceCommand(name);
@@ -75,7 +75,7 @@ internal sealed class FenceReleaseEndpoints(HttpFrontEnd frontEnd)
             json.IsEmpty || JsonObjectReader.TryRead(json, PropertyNames, TryReadProperty, ref command)
                 ? command.Validate()
                 : InvalidBodyMessage;
-        problem = error is null ? default : Problem.Invalid(error);
+        problem = error is null ? default : HttpProblem.Invalid(error);
         return error is null;
     }
 

@@ -19,7 +19,7 @@ internal sealed class HealthEndpoints(HttpFrontEnd frontEnd)
                 "health",
                 "isLive",
                 "Whether the process answers.",
-                ApiDocs.Response(200, "It does.", ApiSchemas.Health)
+                ApiDocs.DescribeResponse(200, "It does.", OpenApiSchemas.HealthResponse)
             );
         routes
             .MapGet("/health/ready", HandleReadinessAsync)
@@ -29,7 +29,7 @@ internal sealed class HealthEndpoints(HttpFrontEnd frontEnd)
                 "health",
                 "isReady",
                 "Whether this member takes requests: it knows a leader and passes a barrier within an election time-out.",
-                ApiDocs.Response(200, "It does.", ApiSchemas.Health),
+                ApiDocs.DescribeResponse(200, "It does.", OpenApiSchemas.HealthResponse),
                 ApiDocs.ProblemResponses(503)
             );
     }
@@ -40,7 +40,7 @@ internal sealed class HealthEndpoints(HttpFrontEnd frontEnd)
     {
         if (await ReadinessCheck.GetNotReadyReasonAsync(frontEnd.Host) is { } reason)
         {
-            Problem.Unavailable("not-ready", reason).Write(context.Response);
+            HttpProblem.Unavailable("not-ready", reason).Write(context.Response);
             return;
         }
 

@@ -13,24 +13,32 @@ namespace Ordo.Server.Http;
 internal sealed class HttpFrontEnd(MemberHost host, TimeSpan deadline, int maxBodyBytes)
 {
     private const string ReadLevelHeader = "Ordo-Read"; // Of an answer to a read: at which level it was made.
-    private const string RepeatedHeader = "Ordo-Repeated"; // Of an answer that the key had before; a session's repeats stay as they were.
+    private const string ReplayedResponseHeader = "Ordo-Repeated"; // Of an answer that the key had before; a session's repeats stay as they were.
 
     public MemberHost Host { get; } = host;
 
     public int MaxBodyBytes { get; } = maxBodyBytes;
 
-    public TimeSpan Deadline { get; } = deadline;
+    public TimeSpan RequestDeadline { get; } = deadline;
 
     /// <summary>Has a command ordered; null when there is no good result, and then the problem is written.</summary>
-    public async Task<CommandResult?> SubmitAsync(HttpContext context, Command command, SessionRequestId? session) =>
+    public async Task<CommandResult?> SubmitCommandAsync(
+        HttpContext context,
+        Command command,
+        SessionRequestId? session
+    ) =>
         await GetResultOrWriteProblemAsync(
             context,
             command,
-            await Host.SubmitAsync(Caller.From(context).Principal, command, session, Deadline)
+            await Host.SubmitAsync(Caller.FromHttpContext(context).Principal, command, session, RequestDeadline)
         );
 
     /// <summary>The same with the command that the JSON of the request says.</summary>
-    public async Task<CommandResult?> SubmitAsync<T>(HttpContext context, string name, CommandBodyParser<T> tryRead)
+    public async Task<CommandResult?> SubmitCommandAsync<T>(
+        HttpContext context,
+        string name,
+        CommandBodyParser<T> tryRead
+    )
         where T : Command
     {
         var (json, rejection) = await RequestBody.ReadJsonAsync(context.Request, MaxBodyBytes);
@@ -49,7 +57,7 @@ internal sealed class HttpFrontEnd(MemberHost host, TimeSpan deadline, int maxBo
             return null;
         }
 
-        return await SubmitAsync(context, command, session);
+        return await SubmitCommandAsync(context, command, session);
     }
 
     /// <summary>Answers a request that says everything in its path, and whose success has nothing to tell.</summary>
@@ -61,13 +69,13 @@ internal sealed class HttpFrontEnd(MemberHost host, TimeSpan deadline, int maxBo
         }
         else if (command.Validate() is { } error)
         {
-            Problem.Invalid(error).Write(context.Response);
+            HttpProblem.Invalid(error).Write(context.Response);
         }
         else if (!SessionHeaders.TryRead(context.Request.Headers, out var session, out var problem))
         {
             problem.Write(context.Response);
         }
-        else if (await SubmitAsync(context, command, session) is not null)
+        else if (await SubmitCommandAsync(context, command, session) is not null)
         {
             context.Response.StatusCode = StatusCodes.Status204NoContent;
         }
@@ -88,15 +96,15 @@ internal sealed class HttpFrontEnd(MemberHost host, TimeSpan deadline, int maxBo
 
         if (outcome.Result.IsReplayedByKey)
         {
-            context.Response.Headers[RepeatedHeader] = "true";
+            context.Response.Headers[ReplayedResponseHeader] = "true";
         }
 
         if (outcome.Result.Status != CommandStatus.Ok)
         {
             var problem =
                 outcome.Result.Status == CommandStatus.SequenceExhausted && command is NextIdsCommand next
-                    ? CommandProblems.Exhausted(next, await GetRemainingIdsAsync(next.Name))
-                    : CommandProblems.FromResult(outcome.Result, command);
+                    ? CommandProblemFactory.SequenceExhausted(next, await GetRemainingIdCountAsync(next.Name))
+                    : CommandProblemFactory.FromResult(outcome.Result, command);
             problem.Write(context.Response);
             return null;
         }
@@ -107,23 +115,23 @@ internal sealed class HttpFrontEnd(MemberHost host, TimeSpan deadline, int maxBo
     /// <summary>
     /// Reads the state at the level of <c>?read=</c>; null when nothing was read, and then the problem is written.
     /// </summary>
-    public async Task<T?> ReadAsync<T>(HttpContext context, Func<OrdoState, T> read)
+    public async Task<T?> ReadStateAsync<T>(HttpContext context, Func<OrdoState, T> read)
         where T : class
     {
         string? level = context.Request.Query["read"];
         if (level is not (null or "local" or "linearizable"))
         {
-            Problem
+            HttpProblem
                 .Invalid($"read is {InputText.Quote(level)}; allowed: linearizable or local.")
                 .Write(context.Response);
             return null;
         }
 
-        var requirement = PermissionRequirement.From(context);
+        var requirement = PermissionRequirement.FromHttpContext(context);
         var name = requirement.GetResourceName(context.Request);
         var (outcome, denial) = await Caller
-            .From(context)
-            .ReadAsync(requirement.Permission, name, read, level == "local", Deadline);
+            .FromHttpContext(context)
+            .ReadStateAndAuthorizeAsync(requirement.Permission, name, read, level == "local", RequestDeadline);
         denial?.Write(context.Response);
         var value = GetValueOrWriteProblem(context, outcome);
         if (value is not null)
@@ -153,9 +161,12 @@ internal sealed class HttpFrontEnd(MemberHost host, TimeSpan deadline, int maxBo
         where T : class
     {
         // This member's own state is never older than what it read first, at whichever level.
-        var outcome = await Host.ReadAsync(read, local: true, Deadline);
-        var name = PermissionRequirement.From(context).GetResourceName(context.Request);
-        if (outcome.Failure is not null || Caller.From(context).CheckPermission(Permission.Read, name) is not null)
+        var outcome = await Host.ReadAsync(read, local: true, RequestDeadline);
+        var name = PermissionRequirement.FromHttpContext(context).GetResourceName(context.Request);
+        if (
+            outcome.Failure is not null
+            || Caller.FromHttpContext(context).CheckPermission(Permission.Read, name) is not null
+        )
         {
             context.Abort(); // The status may already have been sent.
             return null;
@@ -165,12 +176,12 @@ internal sealed class HttpFrontEnd(MemberHost host, TimeSpan deadline, int maxBo
     }
 
     /// <summary>How many ids a sequence can still give, as far as this member knows.</summary>
-    private async Task<long?> GetRemainingIdsAsync(string name)
+    private async Task<long?> GetRemainingIdCountAsync(string name)
     {
         var outcome = await Host.ReadAsync(
             state => state.Sequences.TryGet(name, out var sequence) ? CountRemainingIds(sequence) : (long?)null,
             local: true,
-            Deadline
+            RequestDeadline
         );
         return outcome.Failure is null ? outcome.Value : null;
     }
@@ -181,12 +192,12 @@ internal sealed class HttpFrontEnd(MemberHost host, TimeSpan deadline, int maxBo
     /// <summary>
     /// Not done is 503, unknown is 504 (docs/GUARANTEES.md), and what cannot be as things are is 409.
     /// </summary>
-    public static Problem ToProblem(in Failure failure) =>
+    public static HttpProblem ToProblem(in Failure failure) =>
         failure.Kind switch
         {
-            FailureKind.Unavailable => Problem.Unavailable("unavailable", failure.Reason),
-            FailureKind.Rejected => new Problem(StatusCodes.Status409Conflict, "rejected", failure.Reason),
-            _ => new Problem(StatusCodes.Status504GatewayTimeout, "outcome-unknown", failure.Reason),
+            FailureKind.Unavailable => HttpProblem.Unavailable("unavailable", failure.Reason),
+            FailureKind.Rejected => new HttpProblem(StatusCodes.Status409Conflict, "rejected", failure.Reason),
+            _ => new HttpProblem(StatusCodes.Status504GatewayTimeout, "outcome-unknown", failure.Reason),
         };
 }
 
@@ -197,5 +208,5 @@ internal delegate bool CommandBodyParser<T>(
     string name,
     ReadOnlySequence<byte> json,
     out T command,
-    out Problem problem
+    out HttpProblem problem
 );

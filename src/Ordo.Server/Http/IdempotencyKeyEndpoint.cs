@@ -21,10 +21,14 @@ internal sealed class IdempotencyKeyEndpoint(HttpFrontEnd frontEnd)
                 "sequences",
                 "getIdempotencyKey",
                 "What a key got.",
-                ApiDocs.PathParameter("name", ApiSchemas.Name, "The sequence."),
-                ApiDocs.PathParameter("key", ApiSchemas.IdempotencyKey, "The key, percent-encoded."),
+                ApiDocs.PathParameter("name", OpenApiSchemas.ResourceName, "The sequence."),
+                ApiDocs.PathParameter("key", OpenApiSchemas.IdempotencyKey, "The key, percent-encoded."),
                 ApiDocs.ReadLevelParameter(),
-                ApiDocs.Response(200, "The ids that were given under the key.", ApiSchemas.KeyResponse),
+                ApiDocs.DescribeResponse(
+                    200,
+                    "The ids that were given under the key.",
+                    OpenApiSchemas.IdempotencyKeyResponse
+                ),
                 ApiDocs.ProblemResponses(400, 404, 503)
             );
 
@@ -38,22 +42,22 @@ internal sealed class IdempotencyKeyEndpoint(HttpFrontEnd frontEnd)
         var key = GetKeyFromPath(context);
         if (IdempotencyKeyRules.Validate(key) is { } error)
         {
-            Problem.Invalid(error).Write(context.Response);
+            HttpProblem.Invalid(error).Write(context.Response);
             return;
         }
 
-        var lookup = await frontEnd.ReadAsync(context, state => new KeyLookup(
+        var lookup = await frontEnd.ReadStateAsync(context, state => new KeyLookup(
             state.Sequences.TryGet(name, out _),
-            state.Sequences.TryGetKey(name, key, state.TimeMs, out var keyInfo),
+            state.Sequences.TryGetIdempotencyKeyInfo(name, key, state.TimeMs, out var keyInfo),
             keyInfo
         ));
         if (lookup is { HasSequence: false })
         {
-            CommandProblems.UnknownSequence(name).Write(context.Response);
+            CommandProblemFactory.UnknownSequence(name).Write(context.Response);
         }
         else if (lookup is { HasKey: false })
         {
-            new Problem(
+            new HttpProblem(
                 StatusCodes.Status404NotFound,
                 "key-not-found",
                 $"The sequence '{name}' holds no key '{key}'."
@@ -67,14 +71,14 @@ internal sealed class IdempotencyKeyEndpoint(HttpFrontEnd frontEnd)
                 writer.WriteString("key", key);
                 writer.WriteNumber("first", lookup.Key.FirstId);
                 writer.WriteNumber("last", lookup.Key.LastId);
-                if (lookup.Key.Template is { } form)
+                if (lookup.Key.NumberTemplate is { } form)
                 {
                     writer.WriteString("text", form.Format(lookup.Key.FirstId));
                     writer.WriteString("date", form.DateText);
                     writer.WriteBoolean("void", lookup.Key.IsVoided);
                 }
 
-                writer.WriteString("keyExpires", UnixTime.ToText(lookup.Key.ExpiresAtMs));
+                writer.WriteString("keyExpires", UnixTime.ToIsoString(lookup.Key.ExpiresAtMs));
             });
         }
     }

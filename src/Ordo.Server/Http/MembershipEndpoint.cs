@@ -26,11 +26,11 @@ internal sealed class MembershipEndpoint(HttpFrontEnd frontEnd)
                 "cluster",
                 "changeMembers",
                 "Has a member join, gives a learner a vote, takes a member out, or awaits one anew that has lost its directory. Ask the leader.",
-                ApiDocs.Body(ApiSchemas.ChangeMembersRequest),
-                ApiDocs.Response(
+                ApiDocs.DescribeRequestBody(OpenApiSchemas.ChangeMembersRequest),
+                ApiDocs.DescribeResponse(
                     200,
                     "The change is in force; the member gets its vote once it has caught up.",
-                    ApiSchemas.ChangeMembersResponse
+                    OpenApiSchemas.ChangeMembersResponse
                 ),
                 ApiDocs.ProblemResponses(400, 409, 413, 415, 503, 504)
             );
@@ -42,7 +42,7 @@ internal sealed class MembershipEndpoint(HttpFrontEnd frontEnd)
     /// The leader checks the principal again when it proposes the change. That check is enough where this member knows
     /// no users, and there the client gets the precise reason if no quorum exists.
     /// </remarks>
-    public static async Task<Problem?> AuthorizeAsync(Caller caller, TimeSpan deadline) =>
+    public static async Task<HttpProblem?> AuthorizeAsync(Caller caller, TimeSpan deadline) =>
         caller.User is null
             ? caller.CheckPermission(Permission.Admin, "")
             : await caller.AuthorizeAsync(Permission.Admin, "", deadline);
@@ -50,7 +50,7 @@ internal sealed class MembershipEndpoint(HttpFrontEnd frontEnd)
     private async Task HandleAsync(HttpContext context)
     {
         var (json, rejection) = await RequestBody.ReadJsonAsync(context.Request, frontEnd.MaxBodyBytes);
-        var request = new ChangeRequest();
+        var request = new MembershipChangeRequest();
         if (
             (
                 rejection
@@ -58,7 +58,7 @@ internal sealed class MembershipEndpoint(HttpFrontEnd frontEnd)
                     JsonObjectReader.TryRead(json, PropertyNames, TryReadProperty, ref request)
                     && request.HasExactlyOneChange
                         ? null
-                        : Problem.Invalid(InvalidBodyMessage)
+                        : HttpProblem.Invalid(InvalidBodyMessage)
                 )
             ) is
             { } problem
@@ -68,14 +68,14 @@ internal sealed class MembershipEndpoint(HttpFrontEnd frontEnd)
             return;
         }
 
-        var caller = Caller.From(context);
-        if (await AuthorizeAsync(caller, frontEnd.Deadline) is { } denial)
+        var caller = Caller.FromHttpContext(context);
+        if (await AuthorizeAsync(caller, frontEnd.RequestDeadline) is { } denial)
         {
             denial.Write(context.Response);
             return;
         }
 
-        var (member, failure) = await request.ExecuteAsync(frontEnd.Host, caller.Principal, frontEnd.Deadline);
+        var (member, failure) = await request.ExecuteAsync(frontEnd.Host, caller.Principal, frontEnd.RequestDeadline);
         if (failure is { } failed)
         {
             HttpFrontEnd.ToProblem(failed).Write(context.Response);
@@ -85,7 +85,7 @@ internal sealed class MembershipEndpoint(HttpFrontEnd frontEnd)
         JsonResponse.Write(context.Response, writer => writer.WriteNumber("member", member));
     }
 
-    private static bool TryReadProperty(int index, in Utf8JsonReader value, ref ChangeRequest request)
+    private static bool TryReadProperty(int index, in Utf8JsonReader value, ref MembershipChangeRequest request)
     {
         var number = 0L;
         switch (index)
@@ -104,9 +104,9 @@ internal sealed class MembershipEndpoint(HttpFrontEnd frontEnd)
                 {
                     Change = index switch
                     {
-                        2 => new MembershipChange.Promote((int)number),
-                        3 => new MembershipChange.Remove((int)number),
-                        _ => new MembershipChange.Replace((int)number),
+                        2 => new MembershipChange.PromoteLearner((int)number),
+                        3 => new MembershipChange.RemoveMember((int)number),
+                        _ => new MembershipChange.ReplaceMember((int)number),
                     },
                 };
                 return true;
@@ -116,7 +116,11 @@ internal sealed class MembershipEndpoint(HttpFrontEnd frontEnd)
     }
 
     /// <summary>What a request asks for.</summary>
-    internal readonly record struct ChangeRequest(string? AddressToAdd, bool IsLearner, MembershipChange? Change)
+    internal readonly record struct MembershipChangeRequest(
+        string? AddressToAdd,
+        bool IsLearner,
+        MembershipChange? Change
+    )
     {
         public bool HasExactlyOneChange =>
             AddressToAdd is null

@@ -12,11 +12,11 @@ namespace Ordo.Server.Http;
 /// <summary><c>/v1/topics/{name}/messages</c>: publish, read, wait for messages, or follow them as events.</summary>
 internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken stopping)
 {
-    private readonly MessageEventStream _events = new(frontEnd, TimeProvider.System, stopping);
+    private readonly MessageEventStream _eventStream = new(frontEnd, TimeProvider.System, stopping);
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        var name = ApiDocs.PathParameter("name", ApiSchemas.Name, "The topic.");
+        var name = ApiDocs.PathParameter("name", OpenApiSchemas.ResourceName, "The topic.");
         routes
             .MapPost("/v1/topics/{name}/messages", PublishAsync)
             .RequirePermission(Permission.Write)
@@ -29,31 +29,31 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
                 name,
                 ApiDocs.QueryParameter(
                     "create",
-                    ApiSchemas.Flag(true),
+                    OpenApiSchemas.BooleanWithDefault(true),
                     "Whether an unknown topic is created, without limits."
                 ),
                 ApiDocs.QueryParameter(
                     "lines",
-                    ApiSchemas.Flag(false),
+                    OpenApiSchemas.BooleanWithDefault(false),
                     $"Whether each line of the body is a message of its own, {TopicRules.MaxBatchSize} at most; all are published in a row, or none."
                 ),
                 ApiDocs.HeaderParameter(
                     RequestParameterValidator.IdempotencyKeyHeader,
-                    ApiSchemas.IdempotencyKey,
+                    OpenApiSchemas.IdempotencyKey,
                     "With a key, the same request is executed once and answered the same until the key expires."
                 ),
                 ApiDocs.SessionParameters(),
-                ApiDocs.Body("*/*", ApiSchemas.Bytes),
-                ApiDocs.Response(
+                ApiDocs.DescribeRequestBody("*/*", OpenApiSchemas.Bytes),
+                ApiDocs.DescribeResponse(
                     200,
                     "The offset of the message; of the first one when there are several.",
-                    ApiSchemas.PublishResponse
+                    OpenApiSchemas.PublishResponse
                 ),
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 422, 503, 504)
             );
         routes
             .MapGet("/v1/topics/{name}/messages", ReadAsync)
-            .WithMetadata(_events)
+            .WithMetadata(_eventStream)
             .WithApiDocs(
                 ReadAsync,
                 "topics",
@@ -62,55 +62,55 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
                 name,
                 ApiDocs.QueryParameter(
                     "from",
-                    ApiSchemas.CursorOrOffset,
+                    OpenApiSchemas.CursorOrOffset,
                     "To continue a read, the 'cursor' of an earlier response. To begin one, an offset. The "
                         + "default is the consumer's stored offset, or else the first retained message."
                 ),
                 ApiDocs.QueryParameter(
                     "limit",
-                    ApiSchemas.PositiveInteger,
+                    OpenApiSchemas.PositiveInteger,
                     $"At most so many. No page has more than {TopicTable.MaxPageMessages} messages, nor many more bytes than 256 KiB."
                 ),
                 ApiDocs.QueryParameter(
                     "wait",
-                    ApiSchemas.Text,
+                    OpenApiSchemas.Text,
                     "How long to wait when there is no message yet, such as 500ms, 30s or 5m, which is the most."
                 ),
                 ApiDocs.QueryParameter(
                     MessageQuery.ConsumerParameter,
-                    ApiSchemas.Name,
+                    OpenApiSchemas.ResourceName,
                     "The name of the consumer. With from, its place is kept first: everything before is done."
                 ),
                 ApiDocs.ReadLevelParameter(),
                 ApiDocs.HeaderParameter(
                     MessageQuery.LastEventIdHeader,
-                    ApiSchemas.Text,
+                    OpenApiSchemas.Text,
                     "The id of an event: goes on behind it, whatever from says."
                 ),
-                ApiDocs.Response(
+                ApiDocs.DescribeResponse(
                     200,
                     "The messages, and the cursor at which to continue. There are none at the end of the topic.",
-                    ApiSchemas.MessagePage
+                    OpenApiSchemas.MessagePage
                 ),
-                ApiDocs.AlternativeResponse(
+                ApiDocs.DescribeAlternativeContentType(
                     200,
                     MessageEventStream.ContentType,
-                    ApiSchemas.Text,
+                    OpenApiSchemas.Text,
                     "With Accept: text/event-stream, each message is an event when it comes. When messages are gone, an event offset-out-of-range tells where to go on, and is the last one."
                 ),
                 ApiDocs.ProblemResponses(400, 404, 409, 410, 503, 504)
             );
         routes
-            .MapPost("/v1/topics/{name}/messages/{offset}/skip", SkipAsync)
+            .MapPost("/v1/topics/{name}/messages/{offset}/skip", SkipMessageAsync)
             .WithApiDocs(
-                SkipAsync,
+                SkipMessageAsync,
                 "topics",
                 "skipMessage",
                 "Has replicas leave out a message that they cannot apply.",
                 name,
-                ApiDocs.PathParameter("offset", ApiSchemas.PositiveInteger, "The message."),
+                ApiDocs.PathParameter("offset", OpenApiSchemas.PositiveInteger, "The message."),
                 ApiDocs.SessionParameters(),
-                ApiDocs.Response(204, "Replicas go on behind it."),
+                ApiDocs.DescribeResponse(204, "Replicas go on behind it."),
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
             );
     }
@@ -133,7 +133,7 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
         {
             problem.Write(context.Response);
         }
-        else if (await frontEnd.SubmitAsync(context, command, session) is { } result)
+        else if (await frontEnd.SubmitCommandAsync(context, command, session) is { } result)
         {
             JsonResponse.Write(context.Response, writer =>
             {
@@ -141,7 +141,7 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
                 writer.WriteNumber("offset", result.FirstValue);
                 if (command.IdempotencyKey is not null)
                 {
-                    writer.WriteString("keyExpires", UnixTime.ToText(result.KeyExpiresAtMs));
+                    writer.WriteString("keyExpires", UnixTime.ToIsoString(result.KeyExpiresAtMs));
                 }
             });
         }
@@ -153,7 +153,7 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
         ReadOnlySequence<byte> body,
         out PublishCommand command,
         out SessionRequestId? session,
-        out Problem problem
+        out HttpProblem problem
     )
     {
         command = null!;
@@ -169,7 +169,7 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
             : null;
         if (invalidParameter is not null)
         {
-            problem = Problem.Invalid(
+            problem = HttpProblem.Invalid(
                 $"{invalidParameter} is {InputText.Quote(request.Query[invalidParameter])}; allowed: true or false."
             );
             return false;
@@ -182,7 +182,7 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
         );
         command = new PublishCommand(
             name,
-            isLines ? MessageLines.Split(data, type) : [new MessageContent(data, type)],
+            isLines ? LineMessageSplitter.Split(data, type) : [new MessageContent(data, type)],
             create,
             keys.Count == 0 ? null : keys.ToString()
         );
@@ -190,7 +190,7 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
             keys.Count > 1
                 ? $"{RequestParameterValidator.IdempotencyKeyHeader} must be given once."
                 : command.Validate();
-        problem = error is null ? default : Problem.Invalid(error);
+        problem = error is null ? default : HttpProblem.Invalid(error);
         return error is null;
     }
 
@@ -213,8 +213,8 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
             var isRemoved = found.Page is { Kind: TopicPageKind.TopicNotFound } && !found.Cursor.IsStartOfAnyTopic;
             if (MessageEventStream.IsRequested(context) && !isRemoved)
             {
-                var sendsCursor = found.Page is null && query.From.TopicId == 0;
-                await _events.SendAsync(context, name, found.Cursor, sendsCursor);
+                var sendsCursor = found.Page is null && query.StartCursor.TopicId == 0;
+                await _eventStream.SendAsync(context, name, found.Cursor, sendsCursor);
             }
             else if ((found.Page ?? await WaitForMessagesAsync(context, query, found.Cursor)) is { } page)
             {
@@ -226,12 +226,12 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
     /// <summary>Reads the first page. Returns null after it has written a problem.</summary>
     private async Task<FirstPageResult?> ReadFirstPageAsync(HttpContext context, MessageQuery query)
     {
-        var found = await frontEnd.ReadAsync(context, state => ReadFirstPage(state, query));
+        var found = await frontEnd.ReadStateAsync(context, state => ReadFirstPage(state, query));
         var mayBeAhead =
             found?.Page
                 is { Kind: TopicPageKind.TopicNotFound }
                     or { Error: CursorError.TopicIdMismatch or CursorError.BeyondEnd or CursorError.UnknownConsumer }
-            && !query.From.IsStartOfAnyTopic;
+            && !query.StartCursor.IsStartOfAnyTopic;
         if (!mayBeAhead || context.Request.Query["read"] != "local")
         {
             return found;
@@ -241,14 +241,14 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
         var current = await frontEnd.Host.ReadAsync(
             state => ReadFirstPage(state, query),
             local: false,
-            frontEnd.Deadline
+            frontEnd.RequestDeadline
         );
         return HttpFrontEnd.GetValueOrWriteProblem(context, current);
     }
 
     private static FirstPageResult ReadFirstPage(OrdoState state, MessageQuery query)
     {
-        var cursor = state.Topics.BindCursor(query.Topic, query.From);
+        var cursor = state.Topics.BindCursorToTopicId(query.Topic, query.StartCursor);
         var topic = cursor.NextOffset == 0 || query.Consumer is not null ? state.Topics.Find(query.Topic) : null;
         long storedOffset = 0;
         var isNewConsumer =
@@ -258,10 +258,11 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
             cursor = new TopicCursor(topic.Id, storedOffset > 0 ? storedOffset : topic.FirstOffset);
         }
 
-        var page = state.Topics.Read(query.Topic, cursor, query.Limit);
+        var page = state.Topics.ReadPage(query.Topic, cursor, query.Limit);
 
         // A plain offset does not identify its topic, but the consumer does: it is removed together with the topic.
-        var wouldSkip = isNewConsumer && query.From.TopicId == 0 && query.From.NextOffset > topic!.FirstOffset;
+        var wouldSkip =
+            isNewConsumer && query.StartCursor.TopicId == 0 && query.StartCursor.NextOffset > topic!.FirstOffset;
         if (wouldSkip && page is null or { Kind: TopicPageKind.Messages })
         {
             page = new TopicPage(TopicPageKind.OffsetOutOfRange, topic!.Id, [])
@@ -280,9 +281,9 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
     /// </remarks>
     private async Task<bool> StoreConsumerOffsetAsync(HttpContext context, MessageQuery query, FirstPageResult found) =>
         query.Consumer is null
-        || (query.From.NextOffset == 0 && !found.IsNewConsumer)
+        || (query.StartCursor.NextOffset == 0 && !found.IsNewConsumer)
         || found.Page is { Kind: not TopicPageKind.Messages }
-        || await frontEnd.SubmitAsync(
+        || await frontEnd.SubmitCommandAsync(
             context,
             new SetConsumerOffsetCommand(
                 query.Topic,
@@ -313,9 +314,9 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
                 context,
                 await frontEnd.Host.WaitForValueAsync(
                     query.Topic,
-                    state => state.Topics.Read(query.Topic, cursor, query.Limit),
+                    state => state.Topics.ReadPage(query.Topic, cursor, query.Limit),
                     local: true,
-                    frontEnd.Deadline,
+                    frontEnd.RequestDeadline,
                     timeoutSource.Token
                 )
             );
@@ -329,7 +330,7 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
     /// <summary>A long poll can outlast the permission that admitted it, so the permission is checked again.</summary>
     private static void WriteIfStillPermitted(HttpContext context, string name, TopicPage page)
     {
-        if (Caller.From(context).CheckPermission(Permission.Read, name) is { } denied)
+        if (Caller.FromHttpContext(context).CheckPermission(Permission.Read, name) is { } denied)
         {
             denied.Write(context.Response);
             return;
@@ -342,7 +343,7 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
     {
         if (page.Kind == TopicPageKind.TopicNotFound)
         {
-            CommandProblems.UnknownTopic(name).Write(response);
+            CommandProblemFactory.UnknownTopic(name).Write(response);
         }
         else if (page.Kind == TopicPageKind.OffsetOutOfRange)
         {
@@ -368,12 +369,12 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
         }
     }
 
-    private async Task SkipAsync(HttpContext context)
+    private async Task SkipMessageAsync(HttpContext context)
     {
         var text = (string)context.Request.RouteValues["offset"]!;
         if (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var offset))
         {
-            Problem
+            HttpProblem
                 .Invalid($"The offset is {InputText.Quote(text)}; allowed: a whole number from 1 on.")
                 .Write(context.Response);
         }

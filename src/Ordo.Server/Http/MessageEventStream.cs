@@ -17,7 +17,7 @@ internal sealed class MessageEventStream(HttpFrontEnd frontEnd, TimeProvider tim
 {
     public const string ContentType = "text/event-stream";
 
-    private const int RetryMs = 1000; // About the time of an election.
+    private const int ReconnectDelayMs = 1000; // About the time of an election.
 
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(15); // What the standard advises for the sake of boxes on the way.
 
@@ -32,7 +32,7 @@ internal sealed class MessageEventStream(HttpFrontEnd frontEnd, TimeProvider tim
     /// no blank line, because that would end an event, and some clients would then forget their last event ID.
     /// </remarks>
     /// <returns>False if the problem is permanent or the request is not for an event stream.</returns>
-    public static bool TryWriteRetry(HttpResponse response, in Problem problem)
+    public static bool TryWriteReconnectResponse(HttpResponse response, in HttpProblem problem)
     {
         var isTemporary = problem.Status is StatusCodes.Status429TooManyRequests or >= 500;
         if (!isTemporary || !IsRequested(response.HttpContext))
@@ -41,7 +41,10 @@ internal sealed class MessageEventStream(HttpFrontEnd frontEnd, TimeProvider tim
         }
 
         WriteHeaders(response);
-        Encoding.UTF8.GetBytes($"retry: {RetryMs}\n: {problem.Detail.ReplaceLineEndings(" ")}\n", response.BodyWriter);
+        Encoding.UTF8.GetBytes(
+            $"retry: {ReconnectDelayMs}\n: {problem.Detail.ReplaceLineEndings(" ")}\n",
+            response.BodyWriter
+        );
         return true;
     }
 
@@ -62,12 +65,12 @@ internal sealed class MessageEventStream(HttpFrontEnd frontEnd, TimeProvider tim
 
         if (sendsCursor)
         {
-            Encoding.ASCII.GetBytes($"id: {CursorText.Format(from)}\n\n", context.Response.BodyWriter);
+            Encoding.ASCII.GetBytes($"id: {TopicCursorFormat.Format(from)}\n\n", context.Response.BodyWriter);
         }
 
-        var reader = new TopicReader(frontEnd.Host, topic, from, frontEnd.Deadline, hasRead: true)
+        var reader = new TopicReader(frontEnd.Host, topic, from, frontEnd.RequestDeadline, hasRead: true)
         {
-            WaitsForTopic = true,
+            WaitsForTopicCreation = true,
         };
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
         try
@@ -104,7 +107,7 @@ internal sealed class MessageEventStream(HttpFrontEnd frontEnd, TimeProvider tim
 
             if (
                 (await next).Value is not { } page
-                || Caller.From(context).CheckPermission(Permission.Read, reader.Topic) is not null
+                || Caller.FromHttpContext(context).CheckPermission(Permission.Read, reader.Topic) is not null
             )
             {
                 return;
@@ -162,7 +165,7 @@ internal sealed class MessageEventStream(HttpFrontEnd frontEnd, TimeProvider tim
     }
 
     private static void WriteEventStart(IBufferWriter<byte> output, string eventLine, TopicCursor next) =>
-        Encoding.ASCII.GetBytes($"{eventLine}id: {CursorText.Format(next)}\ndata: ", output);
+        Encoding.ASCII.GetBytes($"{eventLine}id: {TopicCursorFormat.Format(next)}\ndata: ", output);
 
     private static void WriteEventEnd(IBufferWriter<byte> output, Utf8JsonWriter json)
     {

@@ -7,7 +7,7 @@ namespace Ordo.Server.Http;
 /// <summary>A message as JSON: its data as text if it is some, else in base64.</summary>
 internal static class MessageJson
 {
-    private static readonly string[] TextualTypes =
+    private static readonly string[] TextContentTypes =
     [
         "application/json",
         "application/xml",
@@ -18,9 +18,9 @@ internal static class MessageJson
     {
         writer.WriteStartObject();
         writer.WriteNumber("offset", message.Offset);
-        writer.WriteString("time", UnixTime.ToText(message.TimeMs));
+        writer.WriteString("time", UnixTime.ToIsoString(message.TimeMs));
         writer.WriteString("type", message.ContentType);
-        if (IsTextual(message.ContentType) && Utf8.IsValid(message.Data.Span))
+        if (IsTextContentType(message.ContentType) && Utf8.IsValid(message.Data.Span))
         {
             writer.WriteString("data", message.Data.Span);
         }
@@ -29,7 +29,7 @@ internal static class MessageJson
             writer.WriteBase64String("base64", message.Data.Span);
         }
 
-        writer.WriteString("cursor", CursorText.Format(new TopicCursor(topic, message.Offset + 1)));
+        writer.WriteString("cursor", TopicCursorFormat.Format(new TopicCursor(topic, message.Offset + 1)));
         writer.WriteEndObject();
     }
 
@@ -41,7 +41,7 @@ internal static class MessageJson
         foreach (var message in page.Messages)
         {
             bytes += fieldBytes + message.ContentType.Length + (message.Data.Length * 4L / 3);
-            foreach (var value in IsTextual(message.ContentType) ? message.Data.Span : [])
+            foreach (var value in IsTextContentType(message.ContentType) ? message.Data.Span : [])
             {
                 bytes += value is < (byte)' ' or > (byte)'~' ? 5 : 0;
             }
@@ -54,16 +54,16 @@ internal static class MessageJson
     public static void WriteNextCursor(Utf8JsonWriter writer, in TopicCursor next)
     {
         writer.WriteNumber("next", next.NextOffset);
-        writer.WriteString("cursor", CursorText.Format(next));
+        writer.WriteString("cursor", TopicCursorFormat.Format(next));
     }
 
-    private static bool IsTextual(string type)
+    private static bool IsTextContentType(string type)
     {
         var mediaType = type.Split(';', 2)[0].TrimEnd();
         return mediaType.Length == 0
             || mediaType.StartsWith("text/", StringComparison.OrdinalIgnoreCase)
             || mediaType.EndsWith("+json", StringComparison.OrdinalIgnoreCase)
             || mediaType.EndsWith("+xml", StringComparison.OrdinalIgnoreCase)
-            || TextualTypes.Contains(mediaType, StringComparer.OrdinalIgnoreCase);
+            || TextContentTypes.Contains(mediaType, StringComparer.OrdinalIgnoreCase);
     }
 }

@@ -5,12 +5,18 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Http;
 
 /// <summary>What a reader of messages asks for.</summary>
-/// <param name="From">
+/// <param name="StartCursor">
 /// Where it goes on; offset 0 for its kept place, or else for the first message that is kept.
 /// </param>
 /// <param name="Consumer">The name under which its place is kept; null for none.</param>
 /// <param name="WaitTimeout">How long it waits for a message that is not there yet.</param>
-internal sealed record MessageQuery(string Topic, TopicCursor From, string? Consumer, int Limit, TimeSpan WaitTimeout)
+internal sealed record MessageQuery(
+    string Topic,
+    TopicCursor StartCursor,
+    string? Consumer,
+    int Limit,
+    TimeSpan WaitTimeout
+)
 {
     /// <summary>What a browser sends when it opens a stream of events again (the HTML standard, section 9.2).</summary>
     public const string LastEventIdHeader = "Last-Event-ID";
@@ -22,53 +28,53 @@ internal sealed record MessageQuery(string Topic, TopicCursor From, string? Cons
 
     private static readonly (string Suffix, int Ms)[] DurationUnits = [("ms", 1), ("s", 1000), ("m", 60_000)];
 
-    public static bool TryRead(HttpRequest request, string topic, out MessageQuery query, out Problem problem)
+    public static bool TryRead(HttpRequest request, string topic, out MessageQuery query, out HttpProblem problem)
     {
         var (parameters, lastEventId) = (request.Query, request.Headers[LastEventIdHeader]);
         var cursor = default(TopicCursor);
         var (limit, waitMs) = (0, 0);
         var consumer = parameters[ConsumerParameter].Count == 0 ? null : parameters[ConsumerParameter].ToString();
         var error =
-            !TryParseFrom(parameters["from"], ref cursor)
+            !TryParseStartCursor(parameters["from"], ref cursor)
                 ? $"from is {InputText.Quote(parameters["from"])}; allowed: the 'cursor' of an earlier response, or an offset from 1 to {long.MaxValue}."
             : !TryParseEventId(lastEventId, ref cursor)
                 ? $"{LastEventIdHeader} is {InputText.Quote(lastEventId)}; allowed: the id of an event of this topic."
             : !PagedListEndpoint<TopicDescription>.TryParseLimit(parameters["limit"], out limit)
                 ? $"limit is {InputText.Quote(parameters["limit"])}; allowed: a whole number from 1 to {long.MaxValue}."
-            : !TryParseWait(parameters["wait"], out waitMs)
+            : !TryParseWaitTimeout(parameters["wait"], out waitMs)
                 ? $"wait is {InputText.Quote(parameters["wait"])}; allowed: a time such as 500ms, 30s or 2m, up to 5m."
             : consumer is null ? null
             : TopicRules.ValidateConsumerName(consumer);
-        problem = error is null ? default : Problem.Invalid(error);
+        problem = error is null ? default : HttpProblem.Invalid(error);
         query = new MessageQuery(topic, cursor, consumer, limit, TimeSpan.FromMilliseconds(waitMs));
         return error is null;
     }
 
-    private static bool TryParseFrom(StringValues text, ref TopicCursor cursor)
+    private static bool TryParseStartCursor(StringValues text, ref TopicCursor cursor)
     {
-        if (CursorText.TryParseNumber(text, out var offset))
+        if (TopicCursorFormat.TryParseNumber(text, out var offset))
         {
             cursor = new TopicCursor(0, offset);
             return offset > 0;
         }
 
-        return text.Count == 0 || CursorText.TryParse(text, out cursor);
+        return text.Count == 0 || TopicCursorFormat.TryParse(text, out cursor);
     }
 
     /// <summary>
     /// Goes on behind the last event, whatever the address says: who opens a stream again sends it as it was.
     /// </summary>
     private static bool TryParseEventId(StringValues text, ref TopicCursor cursor) =>
-        text.Count == 0 || CursorText.TryParse(text, out cursor);
+        text.Count == 0 || TopicCursorFormat.TryParse(text, out cursor);
 
-    private static bool TryParseWait(StringValues text, out int ms)
+    private static bool TryParseWaitTimeout(StringValues text, out int ms)
     {
         ms = 0;
         var wait = text.ToString();
         var unit = Array.Find(DurationUnits, unit => wait.EndsWith(unit.Suffix, StringComparison.Ordinal));
         if (
             unit.Ms == 0
-            || !CursorText.TryParseNumber(wait[..^unit.Suffix.Length], out var count)
+            || !TopicCursorFormat.TryParseNumber(wait[..^unit.Suffix.Length], out var count)
             || count > MaxWaitMs / unit.Ms
         )
         {

@@ -27,29 +27,29 @@ internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
                 "sequences",
                 "nextIds",
                 "The next ids of a sequence, all or none; each id once, also when members fail.",
-                ApiDocs.PathParameter("name", ApiSchemas.Name, "The sequence."),
-                ApiDocs.QueryParameter("count", ApiSchemas.Count, "How many ids."),
+                ApiDocs.PathParameter("name", OpenApiSchemas.ResourceName, "The sequence."),
+                ApiDocs.QueryParameter("count", OpenApiSchemas.IdCount, "How many ids."),
                 ApiDocs.QueryParameter(
                     "create",
-                    ApiSchemas.Flag(true),
+                    OpenApiSchemas.BooleanWithDefault(true),
                     "Whether an unknown sequence is created, with start 1 and step 1."
                 ),
                 ApiDocs.QueryParameter(
                     "date",
-                    ApiSchemas.Date,
+                    OpenApiSchemas.Date,
                     "What the document is dated, for a sequence with a format: its period gives the number. The date of the answer is what it must bear."
                 ),
                 ApiDocs.HeaderParameter(
                     RequestParameterValidator.IdempotencyKeyHeader,
-                    ApiSchemas.IdempotencyKey,
+                    OpenApiSchemas.IdempotencyKey,
                     "With a key, the same request is executed once and answered the same until the key expires."
                 ),
                 ApiDocs.SessionParameters(),
-                ApiDocs.Body(ApiSchemas.NextRequest),
-                ApiDocs.Response(
+                ApiDocs.DescribeRequestBody(OpenApiSchemas.NextIdsRequest),
+                ApiDocs.DescribeResponse(
                     200,
                     "The ids from first to last, one step apart; and of a sequence with a format the text and the date.",
-                    ApiSchemas.NextResponse
+                    OpenApiSchemas.NextIdsResponse
                 ),
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 422, 503, 504)
             );
@@ -62,15 +62,15 @@ internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
             bodyProblem.Write(context.Response);
         }
         else if (
-            !NextRequestBody.TryRead(json, out var body, out var problem)
+            !NextIdsRequestBody.TryRead(json, out var body, out var problem)
             || !TryParseRequest(context.Request, body, out var command, out var session, out problem)
         )
         {
             problem.Write(context.Response);
         }
-        else if (await frontEnd.SubmitAsync(context, command, session) is { } result)
+        else if (await frontEnd.SubmitCommandAsync(context, command, session) is { } result)
         {
-            if (result.Template is { } form)
+            if (result.NumberTemplate is { } form)
             {
                 WriteFormattedNumbers(context.Response, ((IssueNumbersCommand)command).Name, result, form);
             }
@@ -83,17 +83,17 @@ internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
 
     private static bool TryParseRequest(
         HttpRequest request,
-        in NextRequestBody body,
+        in NextIdsRequestBody body,
         out Command command,
         out SessionRequestId? session,
-        out Problem problem
+        out HttpProblem problem
     )
     {
         command = null!;
         var query = request.QueryString.HasValue ? request.Query : QueryCollection.Empty;
         if (
             !SessionHeaders.TryRead(request.Headers, out session, out problem)
-            || !NextRequestBody.TryMerge(
+            || !NextIdsRequestBody.TryMergeWithParameter(
                 "count",
                 "the query",
                 query["count"],
@@ -101,7 +101,7 @@ internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
                 out var countValues,
                 out problem
             )
-            || !NextRequestBody.TryMerge(
+            || !NextIdsRequestBody.TryMergeWithParameter(
                 "create",
                 "the query",
                 query["create"],
@@ -109,8 +109,15 @@ internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
                 out var createValues,
                 out problem
             )
-            || !NextRequestBody.TryMerge("date", "the query", query["date"], body.Date, out var dateValues, out problem)
-            || !NextRequestBody.TryMerge(
+            || !NextIdsRequestBody.TryMergeWithParameter(
+                "date",
+                "the query",
+                query["date"],
+                body.Date,
+                out var dateValues,
+                out problem
+            )
+            || !NextIdsRequestBody.TryMergeWithParameter(
                 "key",
                 $"the header {RequestParameterValidator.IdempotencyKeyHeader}",
                 request.Headers[RequestParameterValidator.IdempotencyKeyHeader],
@@ -125,15 +132,15 @@ internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
 
         if (!TryParseCount(countValues, out var count))
         {
-            problem = Problem.Invalid(
-                $"count is {InputText.Quote(countValues)}; allowed: a whole number from 1 to {SequenceRules.MaxCount}."
+            problem = HttpProblem.Invalid(
+                $"count is {InputText.Quote(countValues)}; allowed: a whole number from 1 to {SequenceRules.MaxIdsPerCommand}."
             );
             return false;
         }
 
         if (!TryParseFlag(createValues, defaultValue: true, out var create))
         {
-            problem = Problem.Invalid($"create is {InputText.Quote(createValues)}; allowed: true or false.");
+            problem = HttpProblem.Invalid($"create is {InputText.Quote(createValues)}; allowed: true or false.");
             return false;
         }
 
@@ -148,7 +155,7 @@ internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
         }
         else
         {
-            problem = Problem.Invalid(
+            problem = HttpProblem.Invalid(
                 $"date is {InputText.Quote(dateValues)}; allowed: a day that exists, such as 2026-12-31."
             );
             return false;
@@ -163,7 +170,7 @@ internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
             { } error
         )
         {
-            problem = Problem.Invalid(error);
+            problem = HttpProblem.Invalid(error);
             return false;
         }
 
@@ -211,7 +218,7 @@ internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
             writer.WriteString("date", form.DateText);
             if (result.KeyExpiresAtMs > 0)
             {
-                writer.WriteString("keyExpires", UnixTime.ToText(result.KeyExpiresAtMs));
+                writer.WriteString("keyExpires", UnixTime.ToIsoString(result.KeyExpiresAtMs));
             }
         });
 
@@ -250,7 +257,7 @@ internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
     {
         UnixTime
             .ToUtc(unixMs)
-            .TryFormat(bytes[position..], out var written, UnixTime.Format, CultureInfo.InvariantCulture);
+            .TryFormat(bytes[position..], out var written, UnixTime.IsoFormatPattern, CultureInfo.InvariantCulture);
         return position + written;
     }
 }

@@ -10,7 +10,7 @@ namespace Ordo.Server.Http;
 internal static class OffsetOutOfRangeProblem
 {
     public static void Write(HttpResponse response, string topic, TopicPage page) =>
-        CommandProblems.OffsetOutOfRange(page, topic).Write(response, writer => WriteProperties(writer, page));
+        CommandProblemFactory.OffsetOutOfRange(page, topic).Write(response, writer => WriteProperties(writer, page));
 
     public static void WriteProperties(Utf8JsonWriter writer, TopicPage page)
     {

@@ -29,7 +29,7 @@ internal sealed class PagedListEndpoint<T>(
         var query = context.Request.Query;
         if (!TryParseLimit(query["limit"], out var limit))
         {
-            Problem
+            HttpProblem
                 .Invalid(
                     $"limit is {InputText.Quote(query["limit"])}; allowed: a whole number from 1 to {long.MaxValue}."
                 )
@@ -40,10 +40,11 @@ internal sealed class PagedListEndpoint<T>(
         var after = query["after"].ToString();
         if (after.Length > 0 && SequenceName.Validate(after, kind) is { } error)
         {
-            Problem.Invalid($"after is {InputText.Quote(after)}: {error}").Write(context.Response);
+            HttpProblem.Invalid($"after is {InputText.Quote(after)}: {error}").Write(context.Response);
         }
         else if (
-            await frontEnd.ReadAsync(context, state => readPage(state, after, Math.Min(limit, PageSize))) is { } page
+            await frontEnd.ReadStateAsync(context, state => readPage(state, after, Math.Min(limit, PageSize))) is
+            { } page
         )
         {
             await WriteAsync(context, page, limit);

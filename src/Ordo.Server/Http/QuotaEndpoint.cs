@@ -24,7 +24,11 @@ internal sealed class QuotaEndpoint(HttpFrontEnd frontEnd)
                 "listQuotas",
                 "Lists the usage and the limit of each quota, for the cluster and for each user who uses it.",
                 ApiDocs.ReadLevelParameter(),
-                ApiDocs.Response(200, "The cluster's quotas come first and have no user.", ApiSchemas.QuotaList),
+                ApiDocs.DescribeResponse(
+                    200,
+                    "The cluster's quotas come first and have no user.",
+                    OpenApiSchemas.QuotaList
+                ),
                 ApiDocs.ProblemResponses(400, 503)
             );
 
@@ -61,7 +65,7 @@ internal sealed class QuotaEndpoint(HttpFrontEnd frontEnd)
 
     private async Task ListAsync(HttpContext context)
     {
-        if (await frontEnd.ReadAsync(context, GetRows) is { } rows)
+        if (await frontEnd.ReadStateAsync(context, GetRows) is { } rows)
         {
             JsonResponse.Write(context.Response, writer =>
             {

@@ -18,7 +18,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
     private const string CsvContentType = "text/csv";
 
     /// <summary>Where in the order a register was read: an archive says it when it has the numbers removed.</summary>
-    private const string PositionHeader = "Ordo-Position";
+    private const string LogPositionHeader = "Ordo-Position";
 
     /// <summary>
     /// A long register is read and sent in pages: one holds up the member for a fraction of a millisecond.
@@ -27,7 +27,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        var name = ApiDocs.PathParameter("name", ApiSchemas.Name, "The sequence; it has a format.");
+        var name = ApiDocs.PathParameter("name", OpenApiSchemas.ResourceName, "The sequence; it has a format.");
         routes
             .MapGet("/v1/sequences/{name}/register", ReadAsync)
             .WithApiDocs(
@@ -36,40 +36,40 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
                 "readRegister",
                 "Every number with its date, time and key, and whether it is void and why; all as they were at one position.",
                 name,
-                ApiDocs.QueryParameter("period", ApiSchemas.Text, "Only those of one period, such as 2026."),
-                ApiDocs.QueryParameter("from", ApiSchemas.Text, "From this id on, or from this date on."),
-                ApiDocs.QueryParameter("to", ApiSchemas.Text, "Up to this id, or to this date."),
+                ApiDocs.QueryParameter("period", OpenApiSchemas.Text, "Only those of one period, such as 2026."),
+                ApiDocs.QueryParameter("from", OpenApiSchemas.Text, "From this id on, or from this date on."),
+                ApiDocs.QueryParameter("to", OpenApiSchemas.Text, "Up to this id, or to this date."),
                 ApiDocs.QueryParameter(
                     "number",
-                    ApiSchemas.Text,
+                    OpenApiSchemas.Text,
                     "Only this one: as it is printed, or its id where only one period has given it."
                 ),
                 ApiDocs.ReadLevelParameter(),
-                ApiDocs.Response(
+                ApiDocs.DescribeResponse(
                     200,
                     "The numbers. The header Ordo-Position says where in the order they were read.",
-                    ApiSchemas.Register
+                    OpenApiSchemas.RegisterContents
                 ),
-                ApiDocs.AlternativeResponse(
+                ApiDocs.DescribeAlternativeContentType(
                     200,
                     CsvContentType,
-                    ApiSchemas.Text,
+                    OpenApiSchemas.Text,
                     "As text/csv: a line each, below one with the names of the columns."
                 ),
                 ApiDocs.ProblemResponses(400, 404, 409, 503)
             );
         routes
-            .MapPost("/v1/sequences/{name}/void", VoidAsync)
+            .MapPost("/v1/sequences/{name}/void", VoidNumberAsync)
             .RequirePermission(Permission.Write)
             .WithApiDocs(
-                VoidAsync,
+                VoidNumberAsync,
                 "sequences",
                 "voidNumber",
                 "Marks a number that never became a document. It is never given again, not to its key either.",
                 name,
                 ApiDocs.SessionParameters(),
-                ApiDocs.Body(ApiSchemas.VoidRequest),
-                ApiDocs.Response(200, "The number is void.", ApiSchemas.VoidResponse),
+                ApiDocs.DescribeRequestBody(OpenApiSchemas.VoidNumberRequest),
+                ApiDocs.DescribeResponse(200, "The number is void.", OpenApiSchemas.VoidNumberResponse),
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
             );
         routes
@@ -80,22 +80,22 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
                 "closePeriod",
                 "Closes a period, in which no number is given any more, or opens it again.",
                 name,
-                ApiDocs.PathParameter("period", ApiSchemas.Text, "Such as 2026, 2026-12 or 2026-12-31."),
+                ApiDocs.PathParameter("period", OpenApiSchemas.Text, "Such as 2026, 2026-12 or 2026-12-31."),
                 ApiDocs.SessionParameters(),
-                ApiDocs.Body(ApiSchemas.ClosePeriodRequest),
-                ApiDocs.Response(204, "It is closed, or open."),
+                ApiDocs.DescribeRequestBody(OpenApiSchemas.ClosePeriodRequest),
+                ApiDocs.DescribeResponse(204, "It is closed, or open."),
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
             );
         routes
-            .MapPost("/v1/sequences/{name}/archive", ArchiveAsync)
+            .MapPost("/v1/sequences/{name}/archive", ArchiveNumbersAsync)
             .WithApiDocs(
-                ArchiveAsync,
+                ArchiveNumbersAsync,
                 "sequences",
                 "archiveNumbers",
                 "Removes numbers from the register that were read before and are kept elsewhere now. None goes when one was voided since.",
                 name,
-                ApiDocs.Body(ApiSchemas.ArchiveRequest),
-                ApiDocs.Response(200, "How many numbers were removed.", ApiSchemas.ArchiveResponse),
+                ApiDocs.DescribeRequestBody(OpenApiSchemas.ArchiveNumbersRequest),
+                ApiDocs.DescribeResponse(200, "How many numbers were removed.", OpenApiSchemas.ArchiveNumbersResponse),
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
             );
     }
@@ -107,22 +107,22 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
             return;
         }
 
-        if (await frontEnd.ReadAsync(context, state => ReadPage(state, name, query, default)) is not { } first)
+        if (await frontEnd.ReadStateAsync(context, state => ReadPage(state, name, query, default)) is not { } first)
         {
             return;
         }
 
         if (first.Page is null)
         {
-            CommandProblems
+            CommandProblemFactory
                 .FromRegisterResult(CommandResult.FromStatus(first.Status), name, query.Number)
                 .Write(context.Response);
             return;
         }
 
-        context.Response.Headers[PositionHeader] = $"{first.Page.Next.Position}";
-        var pages = new PageSource(first.Page, previous =>
-            frontEnd.ContinueReadAsync(context, state => ReadPage(state, name, query, previous.Next))
+        context.Response.Headers[LogPositionHeader] = $"{first.Page.NextCursor.AsOfLogPosition}";
+        var pages = new RegisterPageSource(first.Page, previous =>
+            frontEnd.ContinueReadAsync(context, state => ReadPage(state, name, query, previous.NextCursor))
         );
         await (
             context.Request.Headers.Accept.ToString().Contains(CsvContentType, StringComparison.OrdinalIgnoreCase)
@@ -131,13 +131,13 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         );
     }
 
-    private static PageResult ReadPage(OrdoState state, string name, RegisterQuery query, RegisterCursor from)
+    private static RegisterPageResult ReadPage(OrdoState state, string name, RegisterQuery query, RegisterCursor from)
     {
         var (status, page) = state.Registers.ReadPage(name, query, from, state.Position, PageSize);
-        return new PageResult(status, page);
+        return new RegisterPageResult(status, page);
     }
 
-    private static async Task WriteCsvAsync(HttpContext context, PageSource pages)
+    private static async Task WriteCsvAsync(HttpContext context, RegisterPageSource pages)
     {
         var output = context.Response.BodyWriter;
         context.Response.ContentType = CsvContentType + "; charset=utf-8";
@@ -150,7 +150,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         );
     }
 
-    private static async Task WriteJsonAsync(HttpContext context, PageSource pages)
+    private static async Task WriteJsonAsync(HttpContext context, RegisterPageSource pages)
     {
         context.Response.ContentType = JsonResponse.ContentType;
         using var writer = new Utf8JsonWriter(context.Response.BodyWriter, JsonResponse.WriterOptions);
@@ -167,8 +167,8 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
     /// <summary>Writes a page, sends it, and only then reads the next one. False when the answer was cut off.</summary>
     private static async Task<bool> WritePagesAsync(
         HttpContext context,
-        PageSource pages,
-        Action<NumberDescription> write,
+        RegisterPageSource pages,
+        Action<IssuedNumberDescription> write,
         Action flush
     )
     {
@@ -204,17 +204,17 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         }
     }
 
-    private async Task VoidAsync(HttpContext context)
+    private async Task VoidNumberAsync(HttpContext context)
     {
         if (
             SequenceEndpoints.TryGetName(context, out var name)
-            && await frontEnd.SubmitAsync<VoidNumberCommand>(context, name, TryReadVoidBody) is { } result
+            && await frontEnd.SubmitCommandAsync<VoidNumberCommand>(context, name, TryReadVoidBody) is { } result
         )
         {
             JsonResponse.Write(context.Response, writer =>
             {
                 writer.WriteString("name", name);
-                writer.WriteString("number", result.Template!.Format(result.FirstValue));
+                writer.WriteString("number", result.NumberTemplate!.Format(result.FirstValue));
                 writer.WriteNumber("id", result.FirstValue);
             });
         }
@@ -224,14 +224,14 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
     {
         if (
             SequenceEndpoints.TryGetName(context, out var name)
-            && await frontEnd.SubmitAsync<ClosePeriodCommand>(
+            && await frontEnd.SubmitCommandAsync<ClosePeriodCommand>(
                 context,
                 name,
                 (
                     string sequenceName,
                     ReadOnlySequence<byte> json,
                     out ClosePeriodCommand command,
-                    out Problem problem
+                    out HttpProblem problem
                 ) =>
                     TryReadCloseBody(
                         sequenceName,
@@ -248,11 +248,11 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         }
     }
 
-    private async Task ArchiveAsync(HttpContext context)
+    private async Task ArchiveNumbersAsync(HttpContext context)
     {
         if (
             SequenceEndpoints.TryGetName(context, out var name)
-            && await frontEnd.SubmitAsync<ArchiveNumbersCommand>(context, name, TryReadArchiveBody) is { } result
+            && await frontEnd.SubmitCommandAsync<ArchiveNumbersCommand>(context, name, TryReadArchiveBody) is { } result
         )
         {
             JsonResponse.Write(context.Response, writer => writer.WriteNumber("removed", result.LastValue));
@@ -263,7 +263,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         string name,
         ReadOnlySequence<byte> json,
         out VoidNumberCommand command,
-        out Problem problem
+        out HttpProblem problem
     )
     {
         var (number, reason) = ("", "");
@@ -300,7 +300,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         string period,
         ReadOnlySequence<byte> json,
         out ClosePeriodCommand command,
-        out Problem problem
+        out HttpProblem problem
     )
     {
         bool? closed = null;
@@ -327,7 +327,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         string name,
         ReadOnlySequence<byte> json,
         out ArchiveNumbersCommand command,
-        out Problem problem
+        out HttpProblem problem
     )
     {
         command = new ArchiveNumbersCommand(name, "", Position: 0);
@@ -337,7 +337,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         return IsValid(
             isValid
                 ? command.Validate()
-                : $"The body must be a JSON object with position, the {PositionHeader} of the register that was archived, and at most period, the only one that was.",
+                : $"The body must be a JSON object with position, the {LogPositionHeader} of the register that was archived, and at most period, the only one that was.",
             out problem
         );
     }
@@ -356,9 +356,9 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         return isText;
     }
 
-    private static bool IsValid(string? error, out Problem problem)
+    private static bool IsValid(string? error, out HttpProblem problem)
     {
-        problem = error is null ? default : Problem.Invalid(error);
+        problem = error is null ? default : HttpProblem.Invalid(error);
         return error is null;
     }
 
@@ -379,7 +379,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
             }
             else if (text.Length > 0)
             {
-                Problem
+                HttpProblem
                     .Invalid(
                         $"{bound} is {InputText.Quote(text)}; allowed: an id such as 17, or a date such as 2026-12-31."
                     )
@@ -391,7 +391,10 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         return true;
     }
 
-    private sealed record PageResult(CommandStatus Status, RegisterPage? Page);
+    private sealed record RegisterPageResult(CommandStatus Status, RegisterPage? Page);
 
-    private sealed record PageSource(RegisterPage First, Func<RegisterPage, Task<PageResult?>> ReadNext);
+    private sealed record RegisterPageSource(
+        RegisterPage First,
+        Func<RegisterPage, Task<RegisterPageResult?>> ReadNext
+    );
 }

@@ -39,17 +39,17 @@ internal static class RegisterFormatter
             writer.WriteString("lastText", period.LastFormattedNumber);
             writer.WriteNumber("keptFrom", period.FirstRetainedId);
             writer.WriteNumber("voids", period.VoidedCount);
-            writer.WriteString("closed", period.ClosedAtMs == 0 ? null : UnixTime.ToText(period.ClosedAtMs));
+            writer.WriteString("closed", period.ClosedAtMs == 0 ? null : UnixTime.ToIsoString(period.ClosedAtMs));
             writer.WriteEndObject();
         }
 
         writer.WriteEndArray();
     }
 
-    public static void WriteJson(Utf8JsonWriter writer, NumberDescription number)
+    public static void WriteJson(Utf8JsonWriter writer, IssuedNumberDescription number)
     {
         writer.WriteStartObject();
-        writer.WriteString("number", number.Text);
+        writer.WriteString("number", number.FormattedNumber);
         writer.WriteString("period", number.Period);
         writer.WriteNumber("id", number.Id);
         writer.WriteString("date", FormatDate(number));
@@ -60,12 +60,12 @@ internal static class RegisterFormatter
         writer.WriteEndObject();
     }
 
-    public static string FormatCsvLine(NumberDescription number) =>
+    public static string FormatCsvLine(IssuedNumberDescription number) =>
         string.Join(
             ',',
             new[]
             {
-                number.Text,
+                number.FormattedNumber,
                 number.Period,
                 number.Id.ToString(CultureInfo.InvariantCulture),
                 FormatDate(number),
@@ -76,10 +76,10 @@ internal static class RegisterFormatter
             }.Select(text => EscapeCsvField(CsvFormulaEscaper.Escape(text ?? "")))
         ) + "\n";
 
-    private static string? FormatDate(NumberDescription number) =>
+    private static string? FormatDate(IssuedNumberDescription number) =>
         number.Date?.ToString("O", CultureInfo.InvariantCulture);
 
-    private static string? FormatTime(long unixMs) => unixMs == 0 ? null : UnixTime.ToText(unixMs);
+    private static string? FormatTime(long unixMs) => unixMs == 0 ? null : UnixTime.ToIsoString(unixMs);
 
     private static string EscapeCsvField(string text) =>
         !text.ContainsAny(CharsRequiringQuotes) ? text : $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";

@@ -19,11 +19,11 @@ internal static class RequestBody
     /// <summary>
     /// Refuses what a request that takes no body has in it, save for the empty object that many libraries send instead.
     /// </summary>
-    public static ValueTask<Problem?> ValidateEmptyAsync(HttpRequest request, int maxBytes) =>
+    public static ValueTask<HttpProblem?> ValidateEmptyAsync(HttpRequest request, int maxBytes) =>
         IsKnownEmpty(request) ? default : ReadAndValidateEmptyAsync(request, maxBytes);
 
     /// <summary>The JSON of a request, empty when there is none, or why it is refused.</summary>
-    public static async ValueTask<(ReadOnlySequence<byte> Json, Problem? Rejection)> ReadJsonAsync(
+    public static async ValueTask<(ReadOnlySequence<byte> Json, HttpProblem? Rejection)> ReadJsonAsync(
         HttpRequest request,
         int maxBytes
     )
@@ -45,7 +45,7 @@ internal static class RequestBody
     }
 
     /// <summary>The bytes of a request, whatever their type, or why it is refused.</summary>
-    public static async ValueTask<(ReadOnlySequence<byte> Bytes, Problem? Rejection)> ReadBytesAsync(
+    public static async ValueTask<(ReadOnlySequence<byte> Bytes, HttpProblem? Rejection)> ReadBytesAsync(
         HttpRequest request,
         int maxBytes
     )
@@ -61,7 +61,7 @@ internal static class RequestBody
     /// <summary>
     /// Hands on the bytes of a long request piece by piece, until their taker says false; or tells why it is refused.
     /// </summary>
-    public static async ValueTask<Problem?> ReadChunksAsync(
+    public static async ValueTask<HttpProblem?> ReadChunksAsync(
         HttpRequest request,
         int maxBytes,
         Func<ReadOnlySequence<byte>, Task<bool>> handleChunk
@@ -102,7 +102,7 @@ internal static class RequestBody
         return JsonObjectReader.TryRead(json, [], static (int _, in Utf8JsonReader _, ref int _) => false, ref unused);
     }
 
-    private static async ValueTask<Problem?> ReadAndValidateEmptyAsync(HttpRequest request, int maxBytes)
+    private static async ValueTask<HttpProblem?> ReadAndValidateEmptyAsync(HttpRequest request, int maxBytes)
     {
         var (body, problem) = await ReadAsync(request, maxBytes);
         if (problem is not null)
@@ -116,7 +116,7 @@ internal static class RequestBody
         }
 
         return request.HasJsonContentType()
-            ? Problem.Invalid(NoBodyAllowedMessage)
+            ? HttpProblem.Invalid(NoBodyAllowedMessage)
             : CreateMediaTypeProblem(NoBodyAllowedMessage);
     }
 
@@ -124,7 +124,7 @@ internal static class RequestBody
     /// <remarks>
     /// One that breaks the rules of HTTP or stops in the middle is left to Kestrel, whose connection cannot go on.
     /// </remarks>
-    private static async ValueTask<(ReadOnlySequence<byte> Body, Problem? Problem)> ReadAsync(
+    private static async ValueTask<(ReadOnlySequence<byte> Body, HttpProblem? Problem)> ReadAsync(
         HttpRequest request,
         int maxBytes
     )
@@ -181,9 +181,9 @@ internal static class RequestBody
         }
     }
 
-    private static Problem CreateTooLargeProblem(int maxBytes) =>
+    private static HttpProblem CreateTooLargeProblem(int maxBytes) =>
         new(StatusCodes.Status413PayloadTooLarge, "body-too-large", $"A body must be at most {maxBytes} bytes.");
 
-    private static Problem CreateMediaTypeProblem(string detail) =>
+    private static HttpProblem CreateMediaTypeProblem(string detail) =>
         new(StatusCodes.Status415UnsupportedMediaType, "unsupported-media-type", detail);
 }

@@ -59,7 +59,7 @@ internal sealed class RequestParameterValidator
             }
         );
 
-    private Problem? Validate(HttpRequest request)
+    private HttpProblem? Validate(HttpRequest request)
     {
         if (!_declaresBadRequest || !request.Path.StartsWithSegments(ApiPrefix, StringComparison.OrdinalIgnoreCase))
         {
@@ -71,20 +71,20 @@ internal sealed class RequestParameterValidator
             : ValidateIdempotencyKey(request);
     }
 
-    private Problem? ValidateQuery(IQueryCollection query)
+    private HttpProblem? ValidateQuery(IQueryCollection query)
     {
         foreach (var (name, values) in query)
         {
             if (!_queryParameters.Contains(name, StringComparer.OrdinalIgnoreCase)) // As routes look them up.
             {
-                return Problem.Invalid(
+                return HttpProblem.Invalid(
                     $"There is no query parameter {InputText.Quote(name)} here; allowed: {AllowedParametersText}."
                 );
             }
 
             if (values.Count > 1)
             {
-                return Problem.Invalid(
+                return HttpProblem.Invalid(
                     $"The query parameter {name} is given {values.Count} times: {string.Join(" and ", values.Select(InputText.Quote))}; allowed: {AllowedParametersText}."
                 );
             }
@@ -93,13 +93,13 @@ internal sealed class RequestParameterValidator
         return null;
     }
 
-    private Problem? ValidateIdempotencyKey(HttpRequest request) =>
+    private HttpProblem? ValidateIdempotencyKey(HttpRequest request) =>
         _acceptsIdempotencyKey
         || HttpMethods.IsGet(request.Method)
         || HttpMethods.IsHead(request.Method)
         || !request.Headers.ContainsKey(IdempotencyKeyHeader)
             ? null
-            : Problem.Invalid(
+            : HttpProblem.Invalid(
                 $"Only POST /v1/sequences/{{name}}/next and POST /v1/topics/{{name}}/messages take an {IdempotencyKeyHeader}. Send this request without one."
             );
 

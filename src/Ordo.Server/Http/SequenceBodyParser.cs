@@ -37,7 +37,7 @@ internal static class SequenceBodyParser
         string name,
         ReadOnlySequence<byte> json,
         out Command command,
-        out Problem problem
+        out HttpProblem problem
     )
     {
         var body = new SequenceRequestBody(Start: 1, Step: 1);
@@ -50,7 +50,7 @@ internal static class SequenceBodyParser
         string name,
         ReadOnlySequence<byte> json,
         out Command command,
-        out Problem problem
+        out HttpProblem problem
     )
     {
         var body = default(SequenceRequestBody);
@@ -63,9 +63,9 @@ internal static class SequenceBodyParser
         return IsValid(isValid ? command.Validate() : InvalidUpdateBodyMessage, out problem);
     }
 
-    private static bool IsValid(string? error, out Problem problem)
+    private static bool IsValid(string? error, out HttpProblem problem)
     {
-        problem = error is null ? default : Problem.Invalid(error);
+        problem = error is null ? default : HttpProblem.Invalid(error);
         return error is null;
     }
 
@@ -87,7 +87,7 @@ internal static class SequenceBodyParser
             4 => body with { Period = text },
             5 => body with { YearBegins = text },
             6 => body with { IsChronological = reader.TokenType == JsonTokenType.True },
-            _ => body with { Starts = ReadStarts(reader) },
+            _ => body with { Starts = ReadPeriodStartNumbers(reader) },
         };
         return index switch
         {
@@ -98,7 +98,7 @@ internal static class SequenceBodyParser
         };
     }
 
-    private static Dictionary<string, long>? ReadStarts(Utf8JsonReader reader)
+    private static Dictionary<string, long>? ReadPeriodStartNumbers(Utf8JsonReader reader)
     {
         var starts = new Dictionary<string, long>(StringComparer.Ordinal);
         if (reader.TokenType != JsonTokenType.StartObject)

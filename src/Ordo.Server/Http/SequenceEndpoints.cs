@@ -23,7 +23,7 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
             static (writer, sequence) =>
                 WriteProperties(writer, sequence.Name, sequence.LastId, sequence.Step, sequence.KeyRetentionMs)
         );
-        var name = ApiDocs.PathParameter("name", ApiSchemas.Name, "The sequence.");
+        var name = ApiDocs.PathParameter("name", OpenApiSchemas.ResourceName, "The sequence.");
         routes
             .MapGet("/v1/sequences", list.HandleAsync)
             .WithApiDocs(
@@ -31,17 +31,17 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
                 "sequences",
                 "listSequences",
                 "The sequences in ordinal order of their names.",
-                ApiDocs.QueryParameter("after", ApiSchemas.Text, "Only names behind this one."),
+                ApiDocs.QueryParameter("after", OpenApiSchemas.Text, "Only names behind this one."),
                 ApiDocs.QueryParameter(
                     "limit",
-                    ApiSchemas.PositiveInteger,
+                    OpenApiSchemas.PositiveInteger,
                     "At most so many; all when it is not given."
                 ),
                 ApiDocs.ReadLevelParameter(),
-                ApiDocs.Response(
+                ApiDocs.DescribeResponse(
                     200,
                     "The sequences. A long list is read while it is sent: each sequence that was there all the while is in it once, with an id as late as its last one when the request came, or later.",
-                    ApiSchemas.SequenceList
+                    OpenApiSchemas.SequenceList
                 ),
                 ApiDocs.ProblemResponses(400, 503)
             );
@@ -54,10 +54,10 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
                 "One sequence.",
                 name,
                 ApiDocs.ReadLevelParameter(),
-                ApiDocs.Response(
+                ApiDocs.DescribeResponse(
                     200,
                     "The sequence; last is one step before its start when no id was given.",
-                    ApiSchemas.Sequence
+                    OpenApiSchemas.Sequence
                 ),
                 ApiDocs.ProblemResponses(400, 404, 503)
             );
@@ -71,9 +71,9 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
                 "Creates a sequence: of ids, or with a format of numbers as people print them.",
                 name,
                 ApiDocs.SessionParameters(),
-                ApiDocs.Body(ApiSchemas.CreateSequenceRequest),
-                ApiDocs.Response(201, "It was created.", ApiSchemas.CreateSequenceResponse),
-                ApiDocs.Response(200, "It was there, just as asked for.", ApiSchemas.Sequence),
+                ApiDocs.DescribeRequestBody(OpenApiSchemas.CreateSequenceRequest),
+                ApiDocs.DescribeResponse(201, "It was created.", OpenApiSchemas.CreateSequenceResponse),
+                ApiDocs.DescribeResponse(200, "It was there, just as asked for.", OpenApiSchemas.Sequence),
                 ApiDocs.ProblemResponses(400, 409, 413, 415, 503, 504)
             );
         routes
@@ -85,8 +85,8 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
                 "Changes how long a sequence keeps the keys that come from now on, or how its numbers are printed from the next period on.",
                 name,
                 ApiDocs.SessionParameters(),
-                ApiDocs.Body(ApiSchemas.UpdateSequenceRequest),
-                ApiDocs.Response(200, "The sequence as it is now.", ApiSchemas.Sequence),
+                ApiDocs.DescribeRequestBody(OpenApiSchemas.UpdateSequenceRequest),
+                ApiDocs.DescribeResponse(200, "The sequence as it is now.", OpenApiSchemas.Sequence),
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
             );
         routes
@@ -98,7 +98,7 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
                 "Removes a sequence and its keys. Its name comes back only when it is created again.",
                 name,
                 ApiDocs.SessionParameters(),
-                ApiDocs.Response(204, "It was removed."),
+                ApiDocs.DescribeResponse(204, "It was removed."),
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
             );
     }
@@ -110,14 +110,14 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
             return;
         }
 
-        WriteResponse(context, name, await frontEnd.ReadAsync(context, state => Find(state, name)));
+        WriteResponse(context, name, await frontEnd.ReadStateAsync(context, state => FindSequence(state, name)));
     }
 
     private static void WriteResponse(HttpContext context, string name, SequenceLookup? found)
     {
         if (found is { Exists: false })
         {
-            CommandProblems.UnknownSequence(name).Write(context.Response);
+            CommandProblemFactory.UnknownSequence(name).Write(context.Response);
         }
         else if (found is not null)
         {
@@ -125,8 +125,8 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
         }
     }
 
-    private static SequenceLookup Find(OrdoState state, string name) =>
-        new(state.Sequences.TryGet(name, out var sequence), sequence, state.Registers.Describe(name));
+    private static SequenceLookup FindSequence(OrdoState state, string name) =>
+        new(state.Sequences.TryGet(name, out var sequence), sequence, state.Registers.DescribeRegister(name));
 
     private static void WriteProperties(Utf8JsonWriter writer, SequenceLookup found)
     {
@@ -147,7 +147,8 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
     {
         if (
             TryGetName(context, out var name)
-            && await frontEnd.SubmitAsync<Command>(context, name, SequenceBodyParser.TryReadCreateBody) is { } result
+            && await frontEnd.SubmitCommandAsync<Command>(context, name, SequenceBodyParser.TryReadCreateBody)
+                is { } result
         )
         {
             context.Response.StatusCode = result.AlreadyExisted
@@ -157,14 +158,14 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
             var view = new SequenceState(
                 name,
                 result.SequenceStart,
-                result.Step,
+                result.SequenceStep,
                 result.LastValue,
                 result.KeyRetentionMs
             );
             var register = await frontEnd.Host.ReadAsync(
-                state => state.Registers.Describe(name),
+                state => state.Registers.DescribeRegister(name),
                 local: true,
-                frontEnd.Deadline
+                frontEnd.RequestDeadline
             ); // Which has it by now.
             JsonResponse.Write(context.Response, writer =>
             {
@@ -181,10 +182,11 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
     {
         if (
             TryGetName(context, out var name)
-            && await frontEnd.SubmitAsync<Command>(context, name, SequenceBodyParser.TryReadUpdateBody) is not null
+            && await frontEnd.SubmitCommandAsync<Command>(context, name, SequenceBodyParser.TryReadUpdateBody)
+                is not null
         )
         {
-            WriteResponse(context, name, await frontEnd.ContinueReadAsync(context, state => Find(state, name))); // This member's own state has the change.
+            WriteResponse(context, name, await frontEnd.ContinueReadAsync(context, state => FindSequence(state, name))); // This member's own state has the change.
         }
     }
 
@@ -205,7 +207,7 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
             return true;
         }
 
-        Problem.Invalid(error).Write(context.Response);
+        HttpProblem.Invalid(error).Write(context.Response);
         return false;
     }
 

@@ -23,7 +23,7 @@ internal sealed class SessionEndpoints(HttpFrontEnd frontEnd)
                 "sessions",
                 "openSession",
                 "Opens a session, whose numbered requests are executed once each. It ends after 24 hours without a request.",
-                ApiDocs.Response(201, "The session.", ApiSchemas.Session),
+                ApiDocs.DescribeResponse(201, "The session.", OpenApiSchemas.OpenSessionResponse),
                 ApiDocs.ProblemResponses(400, 413, 415, 503, 504)
             );
         routes
@@ -34,8 +34,8 @@ internal sealed class SessionEndpoints(HttpFrontEnd frontEnd)
                 "sessions",
                 "closeSession",
                 "Closes a session and forgets its answers.",
-                ApiDocs.PathParameter("id", ApiSchemas.PositiveInteger, "The session."),
-                ApiDocs.Response(204, "It was closed."),
+                ApiDocs.PathParameter("id", OpenApiSchemas.PositiveInteger, "The session."),
+                ApiDocs.DescribeResponse(204, "It was closed."),
                 ApiDocs.ProblemResponses(400, 404, 413, 415, 503, 504)
             );
     }
@@ -46,7 +46,7 @@ internal sealed class SessionEndpoints(HttpFrontEnd frontEnd)
         {
             rejection.Write(context.Response);
         }
-        else if (await frontEnd.SubmitAsync(context, new OpenSessionCommand(), session: null) is { } result)
+        else if (await frontEnd.SubmitCommandAsync(context, new OpenSessionCommand(), session: null) is { } result)
         {
             context.Response.StatusCode = StatusCodes.Status201Created;
             context.Response.Headers.Location = $"/v1/sessions/{result.SessionId}";
@@ -59,7 +59,7 @@ internal sealed class SessionEndpoints(HttpFrontEnd frontEnd)
         var text = (string)context.Request.RouteValues["id"]!;
         if (!ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var id) || id == 0)
         {
-            Problem
+            HttpProblem
                 .Invalid($"The session is {InputText.Quote(text)}; allowed: a whole number from 1 on.")
                 .Write(context.Response);
         }
@@ -67,7 +67,7 @@ internal sealed class SessionEndpoints(HttpFrontEnd frontEnd)
         {
             rejection.Write(context.Response);
         }
-        else if (await frontEnd.SubmitAsync(context, new CloseSessionCommand(id), session: null) is not null)
+        else if (await frontEnd.SubmitCommandAsync(context, new CloseSessionCommand(id), session: null) is not null)
         {
             context.Response.StatusCode = StatusCodes.Status204NoContent;
         }

@@ -12,14 +12,14 @@ internal static class SessionHeaders
 {
     public const string SessionId = "Ordo-Session";
     public const string RequestNumber = "Ordo-Request";
-    public const string LowestAwaited = "Ordo-Lowest-Awaited";
+    public const string LowestAwaitedRequestNumber = "Ordo-Lowest-Awaited";
 
     /// <summary>False when they are there and make no sense.</summary>
-    public static bool TryRead(IHeaderDictionary headers, out SessionRequestId? session, out Problem problem)
+    public static bool TryRead(IHeaderDictionary headers, out SessionRequestId? session, out HttpProblem problem)
     {
         session = null;
         problem = default;
-        var (id, number, lowest) = (headers[SessionId], headers[RequestNumber], headers[LowestAwaited]);
+        var (id, number, lowest) = (headers[SessionId], headers[RequestNumber], headers[LowestAwaitedRequestNumber]);
         if (id.Count + number.Count + lowest.Count == 0)
         {
             return true;
@@ -31,8 +31,8 @@ internal static class SessionHeaders
             || !TryParseNumber(lowest, out var lowestAwaited)
         )
         {
-            problem = Problem.Invalid(
-                $"{SessionId}, {RequestNumber} and {LowestAwaited} must be given together, each a whole number from 1 on."
+            problem = HttpProblem.Invalid(
+                $"{SessionId}, {RequestNumber} and {LowestAwaitedRequestNumber} must be given together, each a whole number from 1 on."
             );
             return false;
         }
@@ -40,7 +40,7 @@ internal static class SessionHeaders
         var request = new SessionRequestId(sessionId, requestNumber, lowestAwaited);
         if (request.Validate() is { } error)
         {
-            problem = Problem.Invalid(error);
+            problem = HttpProblem.Invalid(error);
             return false;
         }
 

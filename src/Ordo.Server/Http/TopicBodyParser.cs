@@ -22,20 +22,21 @@ internal static class TopicBodyParser
         string name,
         ReadOnlySequence<byte> json,
         out SetTopicCommand command,
-        out Problem problem
+        out HttpProblem problem
     ) => TryReadRetention(new SetTopicCommand(name, default), json, out command, out problem);
 
     /// <summary>Reads other limits; what is left out stays as it is.</summary>
     public static CommandBodyParser<SetTopicCommand> CreateUpdateParser(TopicRetention retention) =>
-        (string name, ReadOnlySequence<byte> json, out SetTopicCommand command, out Problem problem) =>
+        (string name, ReadOnlySequence<byte> json, out SetTopicCommand command, out HttpProblem problem) =>
             TryReadRetention(new SetTopicCommand(name, retention, IsUpdate: true), json, out command, out problem);
 
     public static CommandBodyParser<SetConsumerOffsetCommand> CreateMoveConsumerParser(string consumer) =>
-        (string name, ReadOnlySequence<byte> json, out SetConsumerOffsetCommand command, out Problem problem) =>
+        (string name, ReadOnlySequence<byte> json, out SetConsumerOffsetCommand command, out HttpProblem problem) =>
         {
             TopicCursor? next = null;
             var isValid =
-                JsonObjectReader.TryRead(json, ConsumerPropertyNames, TryReadNextProperty, ref next) && next.HasValue;
+                JsonObjectReader.TryRead(json, ConsumerPropertyNames, TryReadNextCursorProperty, ref next)
+                && next.HasValue;
             command = new SetConsumerOffsetCommand(
                 name,
                 consumer,
@@ -55,7 +56,7 @@ internal static class TopicBodyParser
         SetTopicCommand defaults,
         ReadOnlySequence<byte> json,
         out SetTopicCommand command,
-        out Problem problem
+        out HttpProblem problem
     )
     {
         command = defaults;
@@ -64,13 +65,15 @@ internal static class TopicBodyParser
         return IsValid(isValid ? command.Validate() : InvalidRetentionBodyMessage, out problem);
     }
 
-    private static bool TryReadNextProperty(int index, in Utf8JsonReader reader, ref TopicCursor? next)
+    private static bool TryReadNextCursorProperty(int index, in Utf8JsonReader reader, ref TopicCursor? next)
     {
         if (JsonObjectReader.TryReadInteger(reader, out var offset))
         {
             next = new TopicCursor(0, offset);
         }
-        else if (JsonObjectReader.TryReadString(reader, out var text) && CursorText.TryParse(text, out var cursor))
+        else if (
+            JsonObjectReader.TryReadString(reader, out var text) && TopicCursorFormat.TryParse(text, out var cursor)
+        )
         {
             next = cursor;
         }
@@ -78,9 +81,9 @@ internal static class TopicBodyParser
         return next.HasValue;
     }
 
-    private static bool IsValid(string? error, out Problem problem)
+    private static bool IsValid(string? error, out HttpProblem problem)
     {
-        problem = error is null ? default : Problem.Invalid(error);
+        problem = error is null ? default : HttpProblem.Invalid(error);
         return error is null;
     }
 

@@ -23,7 +23,7 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
             static topic => topic.Name,
             WriteProperties
         );
-        var name = ApiDocs.PathParameter("name", ApiSchemas.Name, "The topic.");
+        var name = ApiDocs.PathParameter("name", OpenApiSchemas.ResourceName, "The topic.");
         routes
             .MapGet("/v1/topics", list.HandleAsync)
             .WithApiDocs(
@@ -31,17 +31,17 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
                 "topics",
                 "listTopics",
                 "The topics in ordinal order of their names.",
-                ApiDocs.QueryParameter("after", ApiSchemas.Text, "Only names behind this one."),
+                ApiDocs.QueryParameter("after", OpenApiSchemas.Text, "Only names behind this one."),
                 ApiDocs.QueryParameter(
                     "limit",
-                    ApiSchemas.PositiveInteger,
+                    OpenApiSchemas.PositiveInteger,
                     "At most so many; all when it is not given."
                 ),
                 ApiDocs.ReadLevelParameter(),
-                ApiDocs.Response(
+                ApiDocs.DescribeResponse(
                     200,
                     "The topics. A long list is read while it is sent, as that of sequences is.",
-                    ApiSchemas.TopicList
+                    OpenApiSchemas.TopicList
                 ),
                 ApiDocs.ProblemResponses(400, 503)
             );
@@ -54,7 +54,11 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
                 "One topic.",
                 name,
                 ApiDocs.ReadLevelParameter(),
-                ApiDocs.Response(200, "The topic; first is one behind last when no message is kept.", ApiSchemas.Topic),
+                ApiDocs.DescribeResponse(
+                    200,
+                    "The topic; first is one behind last when no message is kept.",
+                    OpenApiSchemas.Topic
+                ),
                 ApiDocs.ProblemResponses(400, 404, 503)
             );
         MapWriteEndpoints(routes, name);
@@ -73,9 +77,9 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
                 "Creates a topic. The first message does so too, without limits.",
                 name,
                 ApiDocs.SessionParameters(),
-                ApiDocs.Body(ApiSchemas.TopicRetentionRequest),
-                ApiDocs.Response(201, "It was created.", ApiSchemas.Topic),
-                ApiDocs.Response(200, "It was there, just as asked for.", ApiSchemas.Topic),
+                ApiDocs.DescribeRequestBody(OpenApiSchemas.TopicRetentionRequest),
+                ApiDocs.DescribeResponse(201, "It was created.", OpenApiSchemas.Topic),
+                ApiDocs.DescribeResponse(200, "It was there, just as asked for.", OpenApiSchemas.Topic),
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
             );
         routes
@@ -87,8 +91,8 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
                 "Gives a topic other limits, which may let messages go at once. What is left out stays as it is.",
                 name,
                 ApiDocs.SessionParameters(),
-                ApiDocs.Body(ApiSchemas.TopicRetentionRequest),
-                ApiDocs.Response(200, "The topic as it is now.", ApiSchemas.Topic),
+                ApiDocs.DescribeRequestBody(OpenApiSchemas.TopicRetentionRequest),
+                ApiDocs.DescribeResponse(200, "The topic as it is now.", OpenApiSchemas.Topic),
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
             );
         routes
@@ -100,14 +104,14 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
                 "Removes a topic with its messages, readers and checkpoints.",
                 name,
                 ApiDocs.SessionParameters(),
-                ApiDocs.Response(204, "It was removed."),
+                ApiDocs.DescribeResponse(204, "It was removed."),
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
             );
     }
 
     private void MapConsumerEndpoints(IEndpointRouteBuilder routes, Action<Microsoft.OpenApi.OpenApiOperation> name)
     {
-        var consumer = ApiDocs.PathParameter("reader", ApiSchemas.Name, "The reader.");
+        var consumer = ApiDocs.PathParameter("reader", OpenApiSchemas.ResourceName, "The reader.");
         routes
             .MapPut("/v1/topics/{name}/readers/{reader}", MoveConsumerAsync)
             .RequirePermission(Permission.Read)
@@ -119,8 +123,8 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
                 name,
                 consumer,
                 ApiDocs.SessionParameters(),
-                ApiDocs.Body(ApiSchemas.MoveConsumerRequest),
-                ApiDocs.Response(204, "It was moved."),
+                ApiDocs.DescribeRequestBody(OpenApiSchemas.MoveConsumerRequest),
+                ApiDocs.DescribeResponse(204, "It was moved."),
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
             );
         routes
@@ -134,7 +138,7 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
                 name,
                 consumer,
                 ApiDocs.SessionParameters(),
-                ApiDocs.Response(204, "It was forgotten."),
+                ApiDocs.DescribeResponse(204, "It was forgotten."),
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
             );
     }
@@ -147,7 +151,7 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
     {
         if (
             TryGetName(context, out var name)
-            && await frontEnd.ReadAsync(context, state => new TopicLookup(state.Topics.Find(name))) is { } found
+            && await frontEnd.ReadStateAsync(context, state => new TopicLookup(state.Topics.Find(name))) is { } found
         )
         {
             WriteResponse(context.Response, name, found);
@@ -158,7 +162,7 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
     {
         if (
             TryGetName(context, out var name)
-            && await frontEnd.SubmitAsync<SetTopicCommand>(context, name, TopicBodyParser.TryReadCreateBody)
+            && await frontEnd.SubmitCommandAsync<SetTopicCommand>(context, name, TopicBodyParser.TryReadCreateBody)
                 is { } result
         )
         {
@@ -174,7 +178,8 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
     {
         if (
             !TryGetName(context, out var name)
-            || await frontEnd.ReadAsync(context, state => new TopicLookup(state.Topics.Find(name))) is not { } found
+            || await frontEnd.ReadStateAsync(context, state => new TopicLookup(state.Topics.Find(name)))
+                is not { } found
         )
         {
             return;
@@ -182,10 +187,11 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
 
         if (found.Topic is not { } topic)
         {
-            CommandProblems.UnknownTopic(name).Write(context.Response);
+            CommandProblemFactory.UnknownTopic(name).Write(context.Response);
         }
         else if (
-            await frontEnd.SubmitAsync(context, name, TopicBodyParser.CreateUpdateParser(topic.Retention)) is not null
+            await frontEnd.SubmitCommandAsync(context, name, TopicBodyParser.CreateUpdateParser(topic.Retention))
+            is not null
         )
         {
             await WriteCurrentTopicAsync(context, name);
@@ -204,7 +210,7 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
     {
         if (
             TryGetName(context, out var name)
-            && await frontEnd.SubmitAsync(
+            && await frontEnd.SubmitCommandAsync(
                 context,
                 name,
                 TopicBodyParser.CreateMoveConsumerParser(GetConsumerName(context))
@@ -247,7 +253,7 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
         }
         else
         {
-            CommandProblems.UnknownTopic(name).Write(response);
+            CommandProblemFactory.UnknownTopic(name).Write(response);
         }
     }
 

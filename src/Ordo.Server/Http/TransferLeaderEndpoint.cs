@@ -22,21 +22,21 @@ internal sealed class TransferLeaderEndpoint(HttpFrontEnd frontEnd)
                 "cluster",
                 "transferLeader",
                 "Has another member lead: the one that is named, or whoever suits best.",
-                ApiDocs.Body(ApiSchemas.TransferLeaderRequest),
-                ApiDocs.Response(200, "That member leads now.", ApiSchemas.TransferLeaderResponse),
+                ApiDocs.DescribeRequestBody(OpenApiSchemas.TransferLeaderRequest),
+                ApiDocs.DescribeResponse(200, "That member leads now.", OpenApiSchemas.TransferLeaderResponse),
                 ApiDocs.ProblemResponses(400, 409, 413, 415, 503)
             );
 
     /// <summary>Why a transfer came to nothing, for both faces; null when it did come to something.</summary>
-    public static Problem? GetTransferProblem(int? target, int selfId, int? leader) =>
+    public static HttpProblem? GetTransferProblem(int? target, int selfId, int? leader) =>
         leader switch
         {
-            null => Problem.Unavailable(
+            null => HttpProblem.Unavailable(
                 "not-leader",
                 "This member does not lead. Send the request to the one that does: /v1/cluster names it. Where etcd orders, none does."
             ),
             _ when leader == target || (target is null && leader != selfId) => null,
-            _ => new Problem(
+            _ => new HttpProblem(
                 StatusCodes.Status409Conflict,
                 "transfer-failed",
                 $"{(target is null ? "No other member has taken over: none is" : $"Member {target} has not taken over: it is not")} there with a vote, or too far behind. Member {leader} leads."
@@ -52,15 +52,17 @@ internal sealed class TransferLeaderEndpoint(HttpFrontEnd frontEnd)
             ?? (
                 json.IsEmpty
                 || JsonObjectReader.TryRead(json, PropertyNames, JsonObjectReader.TryReadIntegerProperty, ref target)
-                    ? (Problem?)null
-                    : Problem.Invalid("""The body is {"to":2}, or {} for whoever suits best.""")
+                    ? (HttpProblem?)null
+                    : HttpProblem.Invalid("""The body is {"to":2}, or {} for whoever suits best.""")
             )
             ?? (
                 target is null || members.Contains((int)target)
-                    ? (Problem?)null
-                    : Problem.Invalid($"There is no member {target}; the cluster has {string.Join(", ", members)}.")
+                    ? (HttpProblem?)null
+                    : HttpProblem.Invalid($"There is no member {target}; the cluster has {string.Join(", ", members)}.")
             );
-        problem ??= await Caller.From(context).AuthorizeAsync(Permission.Admin, "", frontEnd.Deadline);
+        problem ??= await Caller
+            .FromHttpContext(context)
+            .AuthorizeAsync(Permission.Admin, "", frontEnd.RequestDeadline);
         var leader = problem is null ? await frontEnd.Host.TransferLeaderAsync((int?)target) : null;
         if ((problem ?? GetTransferProblem((int?)target, frontEnd.Host.Id, leader)) is { } error)
         {

@@ -6,7 +6,7 @@ namespace Ordo.Server.Http;
 /// <summary>Instants as answers show them: UTC, to the millisecond.</summary>
 internal static class UnixTime
 {
-    public const string Format = "yyyy-MM-dd'T'HH:mm:ss.fff'Z'";
+    public const string IsoFormatPattern = "yyyy-MM-dd'T'HH:mm:ss.fff'Z'";
 
     /// <summary>
     /// A key that would expire after the year 9999 says the end of it: no date can be written beyond.
@@ -14,5 +14,6 @@ internal static class UnixTime
     public static DateTime ToUtc(long unixMs) =>
         DateTime.UnixEpoch.AddMilliseconds(Math.Min(unixMs, CommandCodec.MaxTimeMs));
 
-    public static string ToText(long unixMs) => ToUtc(unixMs).ToString(Format, CultureInfo.InvariantCulture);
+    public static string ToIsoString(long unixMs) =>
+        ToUtc(unixMs).ToString(IsoFormatPattern, CultureInfo.InvariantCulture);
 }

@@ -42,7 +42,7 @@ internal static class UnmatchedRouteMiddleware
             response.Headers.Allow = $"{response.Headers.Allow}, {HttpMethods.Head}";
         }
 
-        new Problem(
+        new HttpProblem(
             response.StatusCode,
             isMethodNotAllowed ? "method-not-allowed" : "path-not-found",
             FormatDetail(context.Request, response, isMethodNotAllowed)

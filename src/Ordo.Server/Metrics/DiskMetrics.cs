@@ -11,7 +11,7 @@ internal sealed class DiskMetrics(string directory)
         : Path.GetFullPath(directory);
 
     /// <summary>Adds what it tells to the meter of its member.</summary>
-    public void Register(Meter meter)
+    public void RegisterInstruments(Meter meter)
     {
         meter.CreateObservableGauge(
             "ordo.disk.info",

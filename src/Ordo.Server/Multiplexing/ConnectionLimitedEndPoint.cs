@@ -22,7 +22,7 @@ internal sealed class ConnectionLimitedEndPoint(IPAddress address, int port, Con
         : IConnectionListenerFactory,
             IConnectionListenerFactorySelector
     {
-        private readonly SocketTransportFactory _sockets = new(options, loggerFactory);
+        private readonly SocketTransportFactory _socketTransport = new(options, loggerFactory);
 
         public bool CanBind(EndPoint endpoint) => endpoint is ConnectionLimitedEndPoint;
 
@@ -31,7 +31,7 @@ internal sealed class ConnectionLimitedEndPoint(IPAddress address, int port, Con
             CancellationToken cancellationToken = default
         ) =>
             new Listener(
-                await _sockets.BindAsync(endpoint, cancellationToken),
+                await _socketTransport.BindAsync(endpoint, cancellationToken),
                 ((ConnectionLimitedEndPoint)endpoint)._limiter
             );
     }
@@ -45,7 +45,7 @@ internal sealed class ConnectionLimitedEndPoint(IPAddress address, int port, Con
             while (await sockets.AcceptAsync(cancellationToken) is { } accepted)
             {
                 var counted = new CountedConnection(accepted, limiter);
-                if (limiter.TryEnter())
+                if (limiter.TryAcquireSlot())
                 {
                     return counted;
                 }
@@ -65,13 +65,13 @@ internal sealed class ConnectionLimitedEndPoint(IPAddress address, int port, Con
     private sealed class CountedConnection(ConnectionContext accepted, ConnectionLimiter limiter)
         : DelegatingConnection(accepted)
     {
-        private readonly ConnectionContext _accepted = accepted;
+        private readonly ConnectionContext _innerConnection = accepted;
 
         public override async ValueTask DisposeAsync()
         {
-            await _accepted.DisposeAsync();
+            await _innerConnection.DisposeAsync();
             await base.DisposeAsync();
-            limiter.Exit();
+            limiter.ReleaseSlot();
         }
     }
 }

@@ -15,12 +15,12 @@ internal sealed class MultiProtocolPort(ConnectionLimiter limiter, ConnectionLim
 {
     private readonly ProtocolDetector _detector = new(pendingLimiter, time);
 
-    public long TimedOutCount => _detector.TimedOutCount;
+    public long DetectionTimeoutCount => _detector.TimedOutCount;
 
     /// <summary>What Kestrel needs among its services for <see cref="Listen"/>.</summary>
     public static void AddServices(IServiceCollection services) =>
         services
-            .AddSingleton<IConnectionListenerFactory, HandoffEndPoint.ListenerFactory>()
+            .AddSingleton<IConnectionListenerFactory, Http2HandoffEndPoint.ListenerFactory>()
             .AddSingleton<IConnectionListenerFactory, ConnectionLimitedEndPoint.ListenerFactory>();
 
     /// <summary>Listens at an address for both protocols; without <paramref name="tls"/>, in cleartext.</summary>
@@ -43,16 +43,20 @@ internal sealed class MultiProtocolPort(ConnectionLimiter limiter, ConnectionLim
 
     private void ListenCleartext(KestrelServerOptions kestrel, ConnectionLimitedEndPoint port)
     {
-        var handoff = new HandoffEndPoint(port);
+        var handoff = new Http2HandoffEndPoint(port);
         kestrel.Listen(handoff, listen => listen.Protocols = HttpProtocols.Http2);
         kestrel.Listen(port, listen =>
         {
             listen.Protocols = HttpProtocols.Http1;
-            listen.Use(http1 => connection => DispatchAsync(connection, http1, handoff));
+            listen.Use(http1 => connection => DispatchByProtocolAsync(connection, http1, handoff));
         });
     }
 
-    private async Task DispatchAsync(ConnectionContext connection, ConnectionDelegate http1, HandoffEndPoint http2)
+    private async Task DispatchByProtocolAsync(
+        ConnectionContext connection,
+        ConnectionDelegate http1,
+        Http2HandoffEndPoint http2
+    )
     {
         var protocol = await _detector.DetectAsync(connection);
         if (protocol is DetectedProtocol.Http2)

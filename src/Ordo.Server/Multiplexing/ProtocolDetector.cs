@@ -29,7 +29,7 @@ internal sealed class ProtocolDetector(ConnectionLimiter limiter, TimeProvider t
             var protocol = connection.Transport.Input.TryRead(out var read)
                 ? PeekProtocol(connection.Transport.Input, read)
                 : DetectedProtocol.Unknown;
-            return protocol is DetectedProtocol.Unknown ? await WaitWithinLimitAsync(connection) : protocol;
+            return protocol is DetectedProtocol.Unknown ? await DetectWithinPendingLimitAsync(connection) : protocol;
         }
         catch (Exception exception) when (exception is ConnectionResetException or ConnectionAbortedException)
         {
@@ -66,18 +66,18 @@ internal sealed class ProtocolDetector(ConnectionLimiter limiter, TimeProvider t
         }
     }
 
-    private async ValueTask<DetectedProtocol> WaitWithinLimitAsync(ConnectionContext connection)
+    private async ValueTask<DetectedProtocol> DetectWithinPendingLimitAsync(ConnectionContext connection)
     {
         using var timeoutSource = new CancellationTokenSource(DetectionTimeout, time);
         try
         {
-            return limiter.TryEnter()
+            return limiter.TryAcquireSlot()
                 ? await WaitForFirstBytesAsync(connection, timeoutSource)
                 : DetectedProtocol.Unknown;
         }
         finally
         {
-            limiter.Exit();
+            limiter.ReleaseSlot();
         }
     }
 

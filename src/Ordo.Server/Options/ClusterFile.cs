@@ -27,12 +27,12 @@ internal sealed class ClusterFile
     /// <summary>The most members: their number is one byte of the log.</summary>
     public const int MaxMembers = 255;
 
-    internal const string MembersKey = "cluster:members";
+    internal const string MembersSettingKey = "cluster:members";
 
     private const int PortsPerMember = 10;
     private const int PeerPortOffset = 2; // + 1 is kept for the ZooKeeper face.
     private const int MaxPort = 65_535;
-    private static readonly string[] MemberKeys = ["id", "address", "apiPort", "peerPort", "data"];
+    private static readonly string[] MemberSettingKeys = ["id", "address", "apiPort", "peerPort", "data"];
 
     private ClusterFile(IReadOnlyList<ClusterFileMember> members) => Members = members;
 
@@ -94,7 +94,7 @@ internal sealed class ClusterFile
                 {
                     cluster = new { name = Guid.NewGuid(), members = Members },
                     backend = "etcd",
-                    etcd = new { servers = etcdServers, prefix = new EtcdOptions([]).Prefix },
+                    etcd = new { servers = etcdServers, prefix = new EtcdOptions([]).KeyPrefix },
                 }; // The name makes its id.
             JsonSerializer.Serialize(writer, content, JsonSerializerOptions.Web);
             writer.Flush();
@@ -110,12 +110,12 @@ internal sealed class ClusterFile
         Path.GetFullPath(member.Data, Path.GetDirectoryName(Path.GetFullPath(path))!);
 
     /// <summary>Whether a key of the configuration is the list, or a value of one of its members.</summary>
-    internal static bool IsMemberKey(string key) =>
-        key.Equals(MembersKey, StringComparison.OrdinalIgnoreCase)
+    internal static bool IsMemberSettingKey(string key) =>
+        key.Equals(MembersSettingKey, StringComparison.OrdinalIgnoreCase)
         || (
-            key.StartsWith(MembersKey + ":", StringComparison.OrdinalIgnoreCase)
+            key.StartsWith(MembersSettingKey + ":", StringComparison.OrdinalIgnoreCase)
             && key.Split(':') is [_, _, _, var value]
-            && MemberKeys.Contains(value, StringComparer.OrdinalIgnoreCase)
+            && MemberSettingKeys.Contains(value, StringComparer.OrdinalIgnoreCase)
         );
 
     /// <summary>The peer port of a member that is given none.</summary>
@@ -125,15 +125,19 @@ internal sealed class ClusterFile
         From(
             [
                 .. values
-                    .GetSection(MembersKey)
+                    .GetSection(MembersSettingKey)
                     .GetChildren()
-                    .Select(member => new RawMember($"{MembersKey}:{member.Key}", key => member[key])),
+                    .Select(member => new UnparsedMember($"{MembersSettingKey}:{member.Key}", key => member[key])),
             ],
             embedded: false,
             createError
         );
 
-    internal static ClusterFile From(IReadOnlyList<RawMember> members, bool embedded, SettingErrorFactory createError)
+    internal static ClusterFile From(
+        IReadOnlyList<UnparsedMember> members,
+        bool embedded,
+        SettingErrorFactory createError
+    )
     {
         // A member inside a program may have no API port, and one that is alone needs no port at all: 0 stands for
         // none.
@@ -145,7 +149,7 @@ internal sealed class ClusterFile
         if (entries.Count is < 1 or > MaxMembers)
         {
             throw createError(
-                MembersKey,
+                MembersSettingKey,
                 entries.Count == 0 ? null : $"a list of {entries.Count}",
                 $"1 to {MaxMembers} members, each with id, address, apiPort, peerPort and data"
             );
@@ -153,7 +157,7 @@ internal sealed class ClusterFile
 
         if (entries.GroupBy(member => member.Id).FirstOrDefault(group => group.Count() > 1) is { } duplicateId)
         {
-            throw createError(MembersKey, $"a list with id {duplicateId.Key} twice", "each id once");
+            throw createError(MembersSettingKey, $"a list with id {duplicateId.Key} twice", "each id once");
         }
 
         var ports = entries.SelectMany(member =>
@@ -165,7 +169,7 @@ internal sealed class ClusterFile
         )
         {
             throw createError(
-                MembersKey,
+                MembersSettingKey,
                 $"a list with {duplicatePort.Key.Address}:{duplicatePort.Key.Port} twice",
                 "each address and port once"
             );
@@ -175,7 +179,7 @@ internal sealed class ClusterFile
     }
 
     private static ClusterFileMember ParseMember(
-        RawMember member,
+        UnparsedMember member,
         (int Api, int Peer) minPorts,
         SettingErrorFactory createError
     )
@@ -209,5 +213,5 @@ internal sealed class ClusterFile
     }
 
     /// <summary>The values of a member as they were written, by their keys, and where they stand.</summary>
-    internal sealed record RawMember(string KeyPrefix, Func<string, string?> GetValue);
+    internal sealed record UnparsedMember(string KeyPrefix, Func<string, string?> GetValue);
 }

@@ -102,7 +102,7 @@ public sealed record OrdoMemberOptions : MemberSettings
     /// </remarks>
     public string AllowedOrigins { get; set; } = "";
 
-    internal TlsFiles Tls { get; set; } = new("", "", "");
+    internal TlsFilePaths Tls { get; set; } = new("", "", "");
 
     /// <summary>What those files hold; null without TLS, and until the member starts.</summary>
     internal ServerCertificate? Certificate { get; set; }
@@ -140,4 +140,4 @@ public sealed record OrdoMemberOptions : MemberSettings
 /// <param name="Ca">
 /// A file in PEM: the roots of the authority that certifies members and clients; empty for none.
 /// </param>
-internal sealed record TlsFiles(string Certificate, string Key, string Ca);
+internal sealed record TlsFilePaths(string Certificate, string Key, string Ca);

@@ -8,7 +8,7 @@ namespace Ordo.Server.Options;
 /// <param name="Key">The key, with <c>:</c> between its parts.</param>
 /// <param name="Value">The value.</param>
 /// <param name="Source">default, file, environment or command line.</param>
-internal sealed record EffectiveValue(string Key, string Value, string Source);
+internal sealed record EffectiveSetting(string Key, string Value, string Source);
 
 /// <summary>
 /// The configuration of one member: everything is checked before anything is used, and each value knows its origin.
@@ -20,14 +20,14 @@ internal sealed class ServerConfiguration
 {
     private const string EnvironmentPrefix = "ORDO_";
 
-    private readonly IConfigurationRoot _root;
-    private readonly string? _path;
+    private readonly IConfigurationRoot _configurationRoot;
+    private readonly string? _filePath;
 
     private ServerConfiguration(IConfigurationRoot root, string? path)
     {
-        (_root, _path) = (root, path);
+        (_configurationRoot, _filePath) = (root, path);
         RejectUnknownKeys();
-        Settings.Bind(root, Settings.All, new OrdoMemberOptions(), CreateSettingError);
+        Settings.BindToOptions(root, Settings.All, new OrdoMemberOptions(), CreateSettingError);
         Cluster = ClusterFile.From(root, CreateSettingError);
     }
 
@@ -35,7 +35,8 @@ internal sealed class ServerConfiguration
     public ClusterFile Cluster { get; }
 
     /// <summary>The etcd that orders, as it is written; null when the members do that.</summary>
-    public string? EtcdServers => _root[Settings.EtcdServers.Key] is { Length: > 0 } servers ? servers : null;
+    public string? EtcdServers =>
+        _configurationRoot[Settings.EtcdServers.Key] is { Length: > 0 } servers ? servers : null;
 
     /// <summary>Reads the configuration of one member.</summary>
     /// <param name="path">The <c>ordo.json</c>; null for none.</param>
@@ -49,7 +50,7 @@ internal sealed class ServerConfiguration
     public OrdoMemberOptions ToOptions()
     {
         var options = new OrdoMemberOptions { Bootstrap = false, Members = [.. Cluster.Members] };
-        Settings.Bind(_root, Settings.All, options, CreateSettingError);
+        Settings.BindToOptions(_configurationRoot, Settings.All, options, CreateSettingError);
         if (options.MemberId == 0)
         {
             throw new ConfigurationException(
@@ -58,7 +59,7 @@ internal sealed class ServerConfiguration
         }
 
         Settings.ValidateCombination(options, CreateSettingError);
-        options.Tls = new TlsFiles(
+        options.Tls = new TlsFilePaths(
             ResolvePath(options.Tls.Certificate),
             ResolvePath(options.Tls.Key),
             ResolvePath(options.Tls.Ca)
@@ -66,7 +67,7 @@ internal sealed class ServerConfiguration
         options.DataDirectory =
             options.DataDirectory.Length > 0
                 ? ResolvePath(options.DataDirectory)
-                : ClusterFile.GetDataDirectory(_path ?? ClusterFile.FileName, options.Self);
+                : ClusterFile.GetDataDirectory(_filePath ?? ClusterFile.FileName, options.Self);
         return options;
 
         static string ResolvePath(string path) => path.Length == 0 ? "" : Path.GetFullPath(path);
@@ -74,10 +75,14 @@ internal sealed class ServerConfiguration
 
     /// <summary>Every effective value and its origin, as <c>--print-config</c> shows them.</summary>
     /// <exception cref="ConfigurationException">No member is chosen, or values do not fit together.</exception>
-    public IReadOnlyList<EffectiveValue> GetEffectiveValues()
+    public IReadOnlyList<EffectiveSetting> GetEffectiveSettings()
     {
         var options = ToOptions();
-        return [.. Settings.All.Select(setting => GetEffectiveValue(setting, options)), .. GetMemberValues()];
+        return
+        [
+            .. Settings.All.Select(setting => GetEffectiveSetting(setting, options)),
+            .. GetEffectiveMemberSettings(),
+        ];
     }
 
     internal static ServerConfiguration ReadFile(string path) => Build(CreateBuilder(path), path);
@@ -85,27 +90,31 @@ internal sealed class ServerConfiguration
     /// <summary>
     /// Where the member's own entry fills a gap, the entry is what counts, and it stands in the list of members.
     /// </summary>
-    private EffectiveValue GetEffectiveValue(Setting setting, OrdoMemberOptions options)
+    private EffectiveSetting GetEffectiveSetting(Setting setting, OrdoMemberOptions options)
     {
         var isFromMemberList =
             (setting == Settings.DataDirectory || setting == Settings.ListenAddress)
-            && string.IsNullOrEmpty(_root[setting.Key]);
+            && string.IsNullOrEmpty(_configurationRoot[setting.Key]);
         var value =
             isFromMemberList && setting == Settings.ListenAddress ? options.Self.Address : setting.GetValue(options);
         value =
             (setting == Settings.FirstAdminToken || setting == Settings.EtcdUser) && value.Length > 0
                 ? "(set, and not shown)"
                 : value;
-        return new EffectiveValue(setting.Key, value, isFromMemberList ? "list of members" : GetSource(setting.Key));
+        return new EffectiveSetting(
+            setting.Key,
+            value,
+            isFromMemberList ? "list of members" : GetSettingSource(setting.Key)
+        );
     }
 
-    private IEnumerable<EffectiveValue> GetMemberValues() =>
-        _root
-            .GetSection(ClusterFile.MembersKey)
+    private IEnumerable<EffectiveSetting> GetEffectiveMemberSettings() =>
+        _configurationRoot
+            .GetSection(ClusterFile.MembersSettingKey)
             .AsEnumerable()
             .Where(pair => pair.Value is not null)
             .OrderBy(pair => pair.Key, StringComparer.Ordinal)
-            .Select(pair => new EffectiveValue(pair.Key, pair.Value!, GetSource(pair.Key)));
+            .Select(pair => new EffectiveSetting(pair.Key, pair.Value!, GetSettingSource(pair.Key)));
 
     private static IConfigurationBuilder CreateBuilder(string? path)
     {
@@ -146,12 +155,22 @@ internal sealed class ServerConfiguration
     private void RejectUnknownKeys()
     {
         foreach (
-            var provider in _root.Providers.Where(provider => provider is not EnvironmentVariablesConfigurationProvider)
+            var provider in _configurationRoot.Providers.Where(provider =>
+                provider is not EnvironmentVariablesConfigurationProvider
+            )
         )
         {
-            if (GetLeafKeys(provider, null).FirstOrDefault(key => !Settings.IsKnown(key, Settings.All)) is { } unknown)
+            if (
+                GetLeafKeys(provider, null).FirstOrDefault(key => !Settings.IsKnownKey(key, Settings.All)) is
+                { } unknown
+            )
             {
-                throw Settings.CreateUnknownKeyError(unknown, _root[unknown], Settings.All, CreateSettingError);
+                throw Settings.CreateUnknownKeyError(
+                    unknown,
+                    _configurationRoot[unknown],
+                    Settings.All,
+                    CreateSettingError
+                );
             }
         }
     }
@@ -167,10 +186,10 @@ internal sealed class ServerConfiguration
             });
 
     private ConfigurationException CreateSettingError(string key, string? value, string allowed) =>
-        new($"{key} is {(value is null ? "not set" : $"'{value}' ({GetSource(key)})")}; allowed: {allowed}.");
+        new($"{key} is {(value is null ? "not set" : $"'{value}' ({GetSettingSource(key)})")}; allowed: {allowed}.");
 
-    private string GetSource(string key) =>
-        _root.Providers.LastOrDefault(provider =>
+    private string GetSettingSource(string key) =>
+        _configurationRoot.Providers.LastOrDefault(provider =>
             provider.TryGet(key, out _) || provider.GetChildKeys([], key).Any()
         ) switch
         {

@@ -43,7 +43,7 @@ internal static class Settings
         (o, value) => o.AllowedHosts = value
     ) with
     {
-        IsValid = value => BrowserPolicy.SplitList(value).All(BrowserPolicy.IsHostEntry),
+        IsValid = value => BrowserPolicy.SplitListSetting(value).All(BrowserPolicy.IsValidHostEntry),
     };
 
     public static readonly Setting AllowedOrigins = Setting.ForText(
@@ -54,7 +54,7 @@ internal static class Settings
         (o, value) => o.AllowedOrigins = value
     ) with
     {
-        IsValid = value => BrowserPolicy.SplitList(value).All(BrowserPolicy.IsOriginEntry),
+        IsValid = value => BrowserPolicy.SplitListSetting(value).All(BrowserPolicy.IsValidOriginEntry),
     };
 
     public static readonly Setting TlsCertificate = Setting.ForText(
@@ -143,8 +143,8 @@ internal static class Settings
         "etcd:prefix",
         "a text that ends with /, without /log/",
         "What the keys of this cluster begin with; each cluster on one etcd needs its own.",
-        o => o.Etcd.Prefix,
-        (o, value) => o.Etcd = o.Etcd with { Prefix = value }
+        o => o.Etcd.KeyPrefix,
+        (o, value) => o.Etcd = o.Etcd with { KeyPrefix = value }
     ) with
     {
         IsValid = value => value.EndsWith('/') && !value.Contains("/log/", StringComparison.Ordinal), // That may be the log of another cluster.
@@ -356,7 +356,7 @@ internal static class Settings
     /// <summary>
     /// The keys of a member inside a program: it logs and is watched as that is, and begins wherever it is told to.
     /// </summary>
-    public static readonly IReadOnlyList<Setting> Embedded =
+    public static readonly IReadOnlyList<Setting> ForEmbeddedMember =
     [
         .. All.Except([LogLevel, OtlpEndpoint, Insecure]),
         Setting.ForNumber(
@@ -371,7 +371,7 @@ internal static class Settings
         CreateCallTimeoutSetting(TimeSpan.FromMilliseconds(10), TimeSpan.FromMinutes(10)),
     ];
 
-    public static void Bind(
+    public static void BindToOptions(
         IConfiguration values,
         IReadOnlyList<Setting> known,
         OrdoMemberOptions options,
@@ -396,9 +396,9 @@ internal static class Settings
         }
     }
 
-    public static bool IsKnown(string key, IReadOnlyList<Setting> known) =>
+    public static bool IsKnownKey(string key, IReadOnlyList<Setting> known) =>
         known.Any(setting => setting.Key.Equals(key, StringComparison.OrdinalIgnoreCase))
-        || ClusterFile.IsMemberKey(key);
+        || ClusterFile.IsMemberSettingKey(key);
 
     public static ConfigurationException CreateUnknownKeyError(
         string key,
@@ -409,7 +409,7 @@ internal static class Settings
         createError(
             key,
             value,
-            $"only the keys {ClusterFile.MembersKey}, {string.Join(", ", known.Select(setting => setting.Key))}"
+            $"only the keys {ClusterFile.MembersSettingKey}, {string.Join(", ", known.Select(setting => setting.Key))}"
         );
 
     public static void ValidateValues(

@@ -32,7 +32,8 @@ internal sealed record ClusterStatus(int? Leader, long Term, IReadOnlyList<Clust
             [
                 .. entries
                     .Where(entry =>
-                        entry.Id != BootstrapMachine.ExternalBackendId || entries.Count(other => other.IsVoter) > 1
+                        entry.Id != BootstrapMachine.ExternalBackendMemberId
+                        || entries.Count(other => other.IsVoter) > 1
                     )
                     .Select(entry =>
                         CreateMemberInfo(entry, GetApiAddress(entry), info, unreachableBefore) with
@@ -81,7 +82,7 @@ internal sealed record ClusterStatus(int? Leader, long Term, IReadOnlyList<Clust
                 info.PeerStatuses[id].Status.AppliedIndex
             ),
             _ => (
-                FormatRole(DemoteStaleLeader(info.PeerStatuses[id].Status.Role)),
+                FormatRole(CorrectStaleLeaderRole(info.PeerStatuses[id].Status.Role)),
                 info.PeerStatuses[id].Status.AppliedIndex
             ),
         };
@@ -103,7 +104,7 @@ internal sealed record ClusterStatus(int? Leader, long Term, IReadOnlyList<Clust
     /// <summary>
     /// What another member last told may be older than what is known of the leader: it does not lead any more.
     /// </summary>
-    private static ConsensusRole DemoteStaleLeader(ConsensusRole reportedRole) =>
+    private static ConsensusRole CorrectStaleLeaderRole(ConsensusRole reportedRole) =>
         reportedRole == ConsensusRole.Leader ? ConsensusRole.Follower : reportedRole;
 }
 

@@ -8,7 +8,7 @@ internal readonly record struct CommandOutcome(CommandResult Result, Failure? Fa
 internal readonly record struct ReadOutcome<T>(T? Value, Failure? Failure);
 
 /// <summary>Turns a command's callbacks into a task that the face awaits.</summary>
-internal sealed class CommandTask()
+internal sealed class CommandCompletionSource()
     : TaskCompletionSource<CommandOutcome>(TaskCreationOptions.RunContinuationsAsynchronously),
         ICommandCallback
 {
@@ -17,11 +17,11 @@ internal sealed class CommandTask()
     public void OnFailed(in Failure failure) => TrySetResult(new CommandOutcome(default, failure));
 }
 
-internal sealed class ReadTask<T>(Func<OrdoState, T> read)
+internal sealed class ReadCompletionSource<T>(Func<OrdoState, T> read)
     : TaskCompletionSource<ReadOutcome<T>>(TaskCreationOptions.RunContinuationsAsynchronously),
         IReadCallback
 {
-    public void Run(OrdoState state)
+    public void ReadState(OrdoState state)
     {
         try
         {
@@ -39,4 +39,4 @@ internal sealed class ReadTask<T>(Func<OrdoState, T> read)
 }
 
 /// <summary>A request for a copy of what the member shows; answered by the shell, not by the member.</summary>
-internal sealed record InfoRequestInput(TaskCompletionSource<LocalMemberInfo?> Completion) : MemberInput;
+internal sealed record MemberInfoRequest(TaskCompletionSource<LocalMemberInfo?> Completion) : MemberInput;

@@ -18,7 +18,7 @@ internal interface ILogBackend : IAsyncDisposable
     string? GetUnavailableReason(MemberInput request);
 
     /// <summary>Takes what the member says to its leader. It must not wait.</summary>
-    void Send(PeerMessage message);
+    void SendToLeader(PeerMessage message);
 
     /// <summary>The member has a durable snapshot up to an entry.</summary>
     void OnSnapshotSaved(LogIndex index);
@@ -26,24 +26,24 @@ internal interface ILogBackend : IAsyncDisposable
 
 /// <summary>The member before a carrier.</summary>
 /// <param name="Handshake">What it would say to the others.</param>
-/// <param name="Recovered">
+/// <param name="RecoveredState">
 /// What it found in its directory. The state may be read only while the carrier is made.
 /// </param>
 /// <param name="ReadSnapshot">Reads its newest snapshot, for whoever comes later.</param>
 /// <param name="Disk">Where the carrier may keep a small file of its own.</param>
-/// <param name="Post">Takes what the leader says, from any thread.</param>
-/// <param name="Fail">Stops the member, and says why.</param>
-/// <param name="CheckPeers">
+/// <param name="PostInput">Takes what the leader says, from any thread.</param>
+/// <param name="FailMember">Stops the member, and says why.</param>
+/// <param name="CheckPeersBeforeBootstrap">
 /// Asks the configured peers before a bootstrap. Returns null if each of them is unreachable or serves no cluster.
 /// Otherwise, returns the reason to wait, as text that continues "There is no cluster, but".
 /// </param>
 internal sealed record LogBackendContext(
     Handshake Handshake,
-    RecoveredState Recovered,
+    RecoveredState RecoveredState,
     Func<IEnumerable<SnapshotPart>> ReadSnapshot,
     IDisk Disk,
-    Action<MemberInput> Post,
-    Action<Exception> Fail,
-    Func<Task<string?>> CheckPeers,
+    Action<MemberInput> PostInput,
+    Action<Exception> FailMember,
+    Func<Task<string?>> CheckPeersBeforeBootstrap,
     ILogger Logger
 );

@@ -17,12 +17,12 @@ internal sealed class MemberDirectory : IDisposable
     /// <summary>A marker file that exists while <see cref="QuarantineAndReset"/> quarantines the directory's files.</summary>
     private const string ResetMarkerFileName = "resetting";
 
-    private readonly StorageLock _lock;
+    private readonly StorageLock _directoryLock;
 
     private MemberDirectory(IDisk disk, StorageLock storageLock, DirectoryIdentity identity)
     {
         Disk = disk;
-        _lock = storageLock;
+        _directoryLock = storageLock;
         Identity = identity;
     }
 
@@ -112,7 +112,7 @@ internal sealed class MemberDirectory : IDisposable
             }
             else if (entry.Kind == EntryKind.ConfigurationChange)
             {
-                state.ApplyConfiguration(entry.Command.Span);
+                state.ApplyClusterConfiguration(entry.Command.Span);
             }
         }
 
@@ -142,7 +142,7 @@ internal sealed class MemberDirectory : IDisposable
             new StorageIdentity(Identity.Configuration!.ClusterId, Identity.Member),
             options,
             (uint)Random.Shared.Next(),
-            IncarnationRecord.GetBaseIncarnation(Identity.Id)
+            IncarnationRecord.GetBaseIncarnation(Identity.MemberIdWithGeneration)
         );
     }
 
@@ -153,12 +153,12 @@ internal sealed class MemberDirectory : IDisposable
     public string QuarantineAndReset()
     {
         var folder = NewQuarantineFolderName();
-        Disk.Create(ResetMarkerFileName).Dispose();
+        Disk.CreateFile(ResetMarkerFileName).Dispose();
         Disk.FlushDirectory();
-        Disk.Quarantine(IdentityFileName, folder); // First, and durably: a log without it is nobody's, and half a log under it could pass for a whole one.
+        Disk.QuarantineFile(IdentityFileName, folder); // First, and durably: a log without it is nobody's, and half a log under it could pass for a whole one.
         Disk.FlushDirectory();
         QuarantineFiles(Disk, folder);
-        Disk.Delete(ResetMarkerFileName);
+        Disk.DeleteFile(ResetMarkerFileName);
         UpdateIdentity(new DirectoryIdentity(Identity.Member, Guid.NewGuid(), Configuration: null));
         return folder;
     }
@@ -169,7 +169,7 @@ internal sealed class MemberDirectory : IDisposable
         Identity = identity;
     }
 
-    public void Dispose() => _lock.Dispose();
+    public void Dispose() => _directoryLock.Dispose();
 
     internal static string NewQuarantineFolderName() =>
         $"quarantine-{TimeProvider.System.GetUtcNow():yyyyMMdd'T'HHmmss}";
@@ -181,7 +181,7 @@ internal sealed class MemberDirectory : IDisposable
                 .Where(name => name is not (StorageLock.FileName or IdentityFileName or ResetMarkerFileName))
         )
         {
-            disk.Quarantine(name, folder);
+            disk.QuarantineFile(name, folder);
         }
 
         disk.FlushDirectory();
@@ -201,7 +201,7 @@ internal sealed class MemberDirectory : IDisposable
             QuarantineFiles(disk, NewQuarantineFolderName());
         }
 
-        disk.Delete(ResetMarkerFileName);
+        disk.DeleteFile(ResetMarkerFileName);
         disk.FlushDirectory();
     }
 
@@ -239,7 +239,7 @@ internal sealed class MemberDirectory : IDisposable
             return null;
         }
 
-        return ClusterConfigurationCodec.TryRead(bytes)
+        return ClusterConfigurationCodec.TryReadDirectoryIdentity(bytes)
             ?? throw new MemberInvariantException(
                 $"The file '{IdentityFileName}' is whole, but makes no sense to this version of Ordo."
             );

@@ -19,9 +19,9 @@ internal sealed partial class MemberHost
     {
         lock (_bootstrapLock)
         {
-            if (!_isClosed && _bootstrap.State == BootstrapState.Bootstrapping)
+            if (!_isClosed && _bootstrapMachine.State == BootstrapState.Bootstrapping)
             {
-                _bootstrap.OnDialFailed(peer, isReachable);
+                _bootstrapMachine.OnDialFailed(peer, isReachable);
                 SaveIfBootstrapped();
             }
         }
@@ -33,12 +33,12 @@ internal sealed partial class MemberHost
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         lock (_bootstrapLock)
         {
-            if (_isClosed || _stop.IsCancellationRequested || !_bootstrap.IsDiscovering)
+            if (_isClosed || _stop.IsCancellationRequested || !_bootstrapMachine.IsDiscoveringCluster)
             {
                 return;
             }
 
-            _bootstrap.EndDiscovery();
+            _bootstrapMachine.EndDiscovery();
             SaveIfBootstrapped();
             _peerLinks.ReconnectAll(); // The peers learn at once that this member is ready.
         }
@@ -60,12 +60,13 @@ internal sealed partial class MemberHost
 
     private void UpdateBootstrapStatus()
     {
-        var hasLeader = _lastInfo is { Leader.IsNone: false } && _bootstrap.State == BootstrapState.Bootstrapped;
-        var isLogEmpty = _lastInfo is { LastIndex.Value: 0 };
-        _bootstrap.Status = new LocalStatus(
+        var hasLeader =
+            _lastMemberInfo is { Leader.IsNone: false } && _bootstrapMachine.State == BootstrapState.Bootstrapped;
+        var isLogEmpty = _lastMemberInfo is { LastIndex.Value: 0 };
+        _bootstrapMachine.LocalStatus = new LocalStatus(
             _time.GetUtcNow().ToUnixTimeMilliseconds(),
             hasLeader,
-            _metadata,
+            _memberMetadata,
             isLogEmpty
         );
     }
@@ -75,7 +76,7 @@ internal sealed partial class MemberHost
     {
         LogDuplicateCluster(DescribeDuplicateCluster());
         _eventLoopStop.Cancel();
-        _inboundPeers.CloseAllExcept([], requiresTls: false);
+        _peerConnectionHandler.CloseAllExcept([], requiresTls: false);
         _peerLinks.ReconnectAll();
     }
 
@@ -106,10 +107,11 @@ internal sealed partial class MemberHost
 
     private void LogInitialState()
     {
-        switch (_bootstrap.State)
+        switch (_bootstrapMachine.State)
         {
-            case BootstrapState.NotBootstrapped when _bootstrap.DiscoveredClusterId != Guid.Empty && _options.Bootstrap:
-                LogBootstrapSkipped(_bootstrap.DiscoveredClusterId, _options.SettingPrefix);
+            case BootstrapState.NotBootstrapped
+                when _bootstrapMachine.DiscoveredClusterId != Guid.Empty && _options.Bootstrap:
+                LogBootstrapSkipped(_bootstrapMachine.DiscoveredClusterId, _options.SettingPrefix);
                 break;
             case BootstrapState.NotBootstrapped:
                 LogNotBootstrapped(_options.DataDirectory, _options.SettingPrefix);
@@ -127,17 +129,17 @@ internal sealed partial class MemberHost
     {
         lock (_bootstrapLock)
         {
-            if (_bootstrap.IsWaitingForLeader)
+            if (_bootstrapMachine.IsWaitingForLeader)
             {
                 return "The cluster has already been bootstrapped, and this member can join only while it has a leader. "
                     + "Start a quorum of the members that have run before.";
             }
 
-            var reason = _bootstrap.IsDiscovering
+            var reason = _bootstrapMachine.IsDiscoveringCluster
                 ? "this member first listens for an existing cluster. Retry after a moment."
                 : "this member waits for its peers. Each must run with an empty data directory and the same TLS "
                     + "settings, and must not have found an existing cluster.";
-            var notReady = string.Join(", ", _bootstrap.UnreadyMembers);
+            var notReady = string.Join(", ", _bootstrapMachine.UnreadyMembers);
             var waitingFor = notReady.Length > 0 ? $" Members that are not ready: {notReady}." : "";
             return $"The cluster is being formed: {reason}{waitingFor} {PeerRejectionReason}".TrimEnd();
         }
@@ -145,7 +147,7 @@ internal sealed partial class MemberHost
 
     private string DescribeDuplicateCluster() =>
         $"Cluster {ClusterId} has stopped, because it was bootstrapped beside the existing cluster "
-        + $"{_bootstrap.DiscoveredClusterId}. Numbers that it issued may be duplicates. Move this member's data directory "
+        + $"{_bootstrapMachine.DiscoveredClusterId}. Numbers that it issued may be duplicates. Move this member's data directory "
         + $"away, and start the member with {_options.SettingPrefix}bootstrap off so that it can join the existing "
         + "cluster. See 'A second cluster was bootstrapped' in docs/OPERATIONS.md.";
 

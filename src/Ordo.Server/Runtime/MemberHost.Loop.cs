@@ -13,21 +13,21 @@ internal sealed partial class MemberHost
 {
     private static readonly TimeSpan DiskFullRetryDelay = TimeSpan.FromMilliseconds(250);
 
-    private readonly List<MemberInput> _inputs = new(MaxInputsPerStep);
+    private readonly List<MemberInput> _stepInputs = new(MaxInputsPerStep);
     private readonly QuotaMonitor[] _quotaMonitors =
     [
         .. Enum.GetValues<QuotaResource>().Select(resource => new QuotaMonitor(resource)),
     ];
     private readonly WaitingReads _waitingReads = new();
     private Instant _timerDueAt = Instant.DistantFuture;
-    private Instant _lastConnectedAt = Instant.DistantFuture;
+    private Instant _lastNotIsolatedAt = Instant.DistantFuture;
     private ILogBackend? _backend;
     private (LogIndex Saved, LogIndex? Required) _snapshotIndexes; // What the newest one covers, and must before the member stops.
     private LogIndex _lastUserChangeIndex; // The last entry in the recovered log that changes a user, or 0.
     private bool _isInStep;
     private bool _hasNewPeerStatus; // Another member has told how far it is.
 
-    private sealed record WakeInput : MemberInput;
+    private sealed record WakeUpInput : MemberInput;
 
     private async Task RunAsync()
     {
@@ -36,12 +36,12 @@ internal sealed partial class MemberHost
             while (true)
             {
                 await _bootstrapped.Task.WaitAsync(_stop.Token);
-                if (_bootstrap.State == BootstrapState.Bootstrapped)
+                if (_bootstrapMachine.State == BootstrapState.Bootstrapped)
                 {
-                    await ServeAsync();
+                    await RunMemberAsync();
                 }
 
-                await RejectUntilReplacedAsync();
+                await RejectRequestsUntilReplacedAsync();
                 ResetDirectory();
             }
         }
@@ -64,7 +64,7 @@ internal sealed partial class MemberHost
     }
 
     /// <summary>Runs the member until it is stopped, or its directory is found to be of no use.</summary>
-    private async Task ServeAsync()
+    private async Task RunMemberAsync()
     {
         using var storage = OpenStorage();
         if (storage is null)
@@ -73,7 +73,7 @@ internal sealed partial class MemberHost
         }
 
         await CompleteStartupAsync(storage.RecoveredState);
-        using var storageThread = new StorageThread(storage, Metrics, $"ordo-log-{Self}", Post, Fail);
+        using var storageThread = new StorageThread(storage, Metrics, $"ordo-log-{Self}", PostInput, Fail);
         var member = new Member(
             CreateMemberOptions(),
             storage.RecoveredState,
@@ -82,23 +82,23 @@ internal sealed partial class MemberHost
         );
         var snapshots = new SnapshotJobRunner(
             storage,
-            storageThread.ReleaseUpTo,
+            storageThread.EnqueueLogCompaction,
             Metrics,
-            Post,
+            PostInput,
             Fail,
             _log,
             _eventLoopStop.Token
         );
-        await using var timer = new Timer(_ => Post(new WakeInput()));
+        await using var timer = new Timer(_ => PostInput(new WakeUpInput()));
         _lastUserChangeIndex = FindLastUserChange(storage.RecoveredState.RaftState.Entries.Span);
         _snapshotIndexes.Saved = storage.RecoveredState.RaftState.SnapshotIndex;
         await using var backend = _options.BackendFactory?.Invoke(
             new LogBackendContext(
-                ((IPeerHost)this).BeginHandshake(BootstrapMachine.ExternalBackendId),
+                ((IPeerHost)this).BeginHandshake(BootstrapMachine.ExternalBackendMemberId),
                 storage.RecoveredState,
                 storage.ReadSnapshot,
                 _directory.Disk,
-                Post,
+                PostInput,
                 Fail,
                 CheckPeersAsync,
                 _log
@@ -119,19 +119,19 @@ internal sealed partial class MemberHost
             Metrics.SetStatistics(null);
             member.Stop(midStep: _isInStep).InvokeCallbacks(member.State);
             _waitingReads.FailAll(new Failure(FailureKind.Unavailable, Member.StoppingMessage));
-            _inputs.RemoveRange(0, _isInStep ? member.ProcessedInputCount : 0); // Those who sent them have just been told.
+            _stepInputs.RemoveRange(0, _isInStep ? member.ProcessedInputCount : 0); // Those who sent them have just been told.
             FailQueuedInputs();
             await snapshots.WhenIdle; // Nothing touches the directory any more when its lock goes.
         }
     }
 
     /// <summary>Runs before any response of a step, so the front ends never see users older than a response.</summary>
-    private void PublishUsers(Member member)
+    private void UpdateCachedUsers(Member member)
     {
         _users = member.State.Access.Users;
         if (_users.Count > 0)
         {
-            _hasUsers.TrySetResult();
+            _firstUserApplied.TrySetResult();
         }
 
         // The log can have become shorter, if a leader has replaced the entry.
@@ -170,7 +170,7 @@ internal sealed partial class MemberHost
         {
             lock (_bootstrapLock)
             {
-                if (!_bootstrap.TryRequestReplacement())
+                if (!_bootstrapMachine.TryRequestReplacement())
                 {
                     throw;
                 }
@@ -211,7 +211,7 @@ internal sealed partial class MemberHost
         lock (_bootstrapLock)
         {
             UpdateBootstrapStatus();
-            var identity = _bootstrap.CreateIdentityForStart(recovered.IncarnationRecord);
+            var identity = _bootstrapMachine.CreateIdentityForStart(recovered.IncarnationRecord);
             try
             {
                 _directory.UpdateIdentity(identity);
@@ -221,9 +221,9 @@ internal sealed partial class MemberHost
                 return false;
             }
 
-            _bootstrap.OnStorageOpened(identity);
-            Volatile.Write(ref _flushedRecord, recovered.IncarnationRecord.RecordNumber);
-            _metadata = recovered.Metadata;
+            _bootstrapMachine.OnStorageOpened(identity);
+            Volatile.Write(ref _flushedRecordNumber, recovered.IncarnationRecord.RecordNumber);
+            _memberMetadata = recovered.Metadata;
             return true;
         }
     }
@@ -231,15 +231,17 @@ internal sealed partial class MemberHost
     /// <summary>
     /// The process stays, and says why it takes no part (PROMISES 9), as long as nobody awaits another directory.
     /// </summary>
-    private async Task RejectUntilReplacedAsync()
+    private async Task RejectRequestsUntilReplacedAsync()
     {
-        _lastInfo = null;
+        _lastMemberInfo = null;
         _started.TrySetResult();
         _usersRecovered.TrySetResult();
         do
         {
             FailQueuedInputs();
-        } while (_bootstrap.State != BootstrapState.Replaced && await _inbox.Reader.WaitToReadAsync(_stop.Token));
+        } while (
+            _bootstrapMachine.State != BootstrapState.Replaced && await _inbox.Reader.WaitToReadAsync(_stop.Token)
+        );
     }
 
     /// <summary>Nothing that this directory promised counts any more: another one takes its place.</summary>
@@ -249,23 +251,23 @@ internal sealed partial class MemberHost
         {
             _stop.Token.ThrowIfCancellationRequested();
             LogQuarantined(_options.DataDirectory, _directory.QuarantineAndReset());
-            _bootstrap = new BootstrapMachine(
+            _bootstrapMachine = new BootstrapMachine(
                 [.. _options.Members.Select(member => new MemberId(member.Id))],
                 _directory.Identity,
                 bootstrap: false,
                 Guid.NewGuid(),
                 _options.CertificateProvider is not null
             );
-            (_isNewDirectory, _corruptionDetail, _metadata, _timerDueAt, _lastConnectedAt) = (
+            (_isNewDirectory, _corruptionDetail, _memberMetadata, _timerDueAt, _lastNotIsolatedAt) = (
                 true,
                 null,
                 null,
                 Instant.DistantFuture,
                 Instant.DistantFuture
             );
-            Volatile.Write(ref _flushedRecord, 0);
+            Volatile.Write(ref _flushedRecordNumber, 0);
             _bootstrapped = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            _inboundPeers.CloseAllExcept([], requiresTls: false); // What comes from there was meant for the member that it was,
+            _peerConnectionHandler.CloseAllExcept([], requiresTls: false); // What comes from there was meant for the member that it was,
             _peerLinks.ReconnectAll(); // and what it says now must not pass for a word of that one.
             _eventLoopStop.Dispose();
             _eventLoopStop = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
@@ -285,26 +287,26 @@ internal sealed partial class MemberHost
             var now = time.Now;
             _isInStep = true;
             Metrics.Traces.StepStartedAt = now;
-            var effects = member.Step(time, CollectionsMarshal.AsSpan(_inputs));
-            _metadata = member.Metadata;
-            Volatile.Write(ref _flushedRecord, member.FlushedRecord);
-            Metrics.RecordStep(_inputs.Count);
+            var effects = member.Step(time, CollectionsMarshal.AsSpan(_stepInputs));
+            _memberMetadata = member.Metadata;
+            Volatile.Write(ref _flushedRecordNumber, member.FlushedRecordNumber);
+            Metrics.RecordEventLoopStep(_stepInputs.Count);
             PersistAndSend(effects, storageThread);
             member.EndStep();
-            _featureLevel = member.State.Level.Current;
-            PublishUsers(member);
+            _featureLevel = member.State.ClusterFeatureLevel.Current;
+            UpdateCachedUsers(member);
             PublishMetrics(member);
             effects.InvokeCallbacks(member.State);
-            _waitingReads.RunChanged(member.State);
+            _waitingReads.RerunReadsAffectedByChanges(member.State);
             FailWaitingReadsIfIsolated(member.IsIsolated, now);
-            snapshots.Schedule(effects);
+            snapshots.ScheduleJobs(effects);
             if (effects.NewConfiguration is { } configuration)
             {
                 _ = Task.Run(() => OnConfigurationApplied(configuration));
             }
 
             _isInStep = false;
-            _inputs.Clear();
+            _stepInputs.Clear();
             PublishRoleChange(member);
             LogQuotaWarnings(member);
 
@@ -324,7 +326,7 @@ internal sealed partial class MemberHost
                 await _inbox.Reader.WaitToReadAsync(_eventLoopStop.Token);
             }
 
-            while (_inputs.Count < MaxInputsPerStep && _inbox.Reader.TryRead(out var input))
+            while (_stepInputs.Count < MaxInputsPerStep && _inbox.Reader.TryRead(out var input))
             {
                 AcceptInput(member, input);
             }
@@ -336,8 +338,8 @@ internal sealed partial class MemberHost
     /// </summary>
     private void FailWaitingReadsIfIsolated(bool isIsolated, Instant now)
     {
-        _lastConnectedAt = isIsolated ? Instant.Min(_lastConnectedAt, now) : now;
-        if (now - _lastConnectedAt > 2 * _options.ElectionTimeoutMax)
+        _lastNotIsolatedAt = isIsolated ? Instant.Min(_lastNotIsolatedAt, now) : now;
+        if (now - _lastNotIsolatedAt > 2 * _options.ElectionTimeoutMax)
         {
             _waitingReads.FailAll(
                 new Failure(
@@ -352,35 +354,35 @@ internal sealed partial class MemberHost
     {
         switch (input)
         {
-            case WakeInput:
+            case WakeUpInput:
                 _timerDueAt = Instant.DistantFuture;
                 break;
-            case InfoRequestInput request:
+            case MemberInfoRequest request:
                 request.Completion.TrySetResult(member.GetInfo());
                 break;
             case SubmitInput { Callback: TracedCommand traced }:
                 traced.OnDequeued();
-                _inputs.Add(input);
+                _stepInputs.Add(input);
                 break;
             case SnapshotSavedInput { Succeeded: true } saved:
                 _backend?.OnSnapshotSaved(saved.Index);
                 _snapshotIndexes.Saved = saved.Index;
-                _inputs.Add(input);
+                _stepInputs.Add(input);
                 break;
             case SnapshotDueInput when _isDraining:
                 _snapshotIndexes.Required = member.AppliedIndex;
-                _inputs.Add(input);
+                _stepInputs.Add(input);
                 break;
             case HandshakeInput handshake when _backend is not null:
                 _peerLinks.RecordHandshake(handshake.Handshake);
-                _inputs.Add(input);
+                _stepInputs.Add(input);
                 break;
             case PeerMessageInput { Message: MemberStatus }:
                 _hasNewPeerStatus = true;
-                _inputs.Add(input);
+                _stepInputs.Add(input);
                 break;
             default:
-                _inputs.Add(input);
+                _stepInputs.Add(input);
                 break;
         }
     }
@@ -395,10 +397,10 @@ internal sealed partial class MemberHost
 
         if (effects.RecordToPersist is { } record)
         {
-            storageThread.Write(record);
+            storageThread.EnqueueRecord(record);
         }
 
-        _peerLinks.Send(effects.Messages);
+        _peerLinks.Send(effects.MessagesToSend);
     }
 
     /// <summary>
@@ -408,14 +410,14 @@ internal sealed partial class MemberHost
     {
         if (effects.RecordToPersist is { } record)
         {
-            Post(new PersistedInput(record.Batch.PersistId, _flushedRecord, HasFreeSpace: true));
+            PostInput(new PersistedInput(record.Batch.PersistId, _flushedRecordNumber, HasFreeSpace: true));
         }
 
-        foreach (var (to, message) in effects.Messages)
+        foreach (var (to, message) in effects.MessagesToSend)
         {
-            if (to == BootstrapMachine.ExternalBackendId)
+            if (to == BootstrapMachine.ExternalBackendMemberId)
             {
-                backend.Send(message);
+                backend.SendToLeader(message);
             }
         }
     }
@@ -439,7 +441,7 @@ internal sealed partial class MemberHost
     private void PublishRoleChange(Member member)
     {
         var raft = member.Raft;
-        var previous = _lastInfo;
+        var previous = _lastMemberInfo;
         if (
             previous is not null
             && previous.Role == member.Role
@@ -450,7 +452,7 @@ internal sealed partial class MemberHost
             return;
         }
 
-        _lastInfo = member.GetInfo();
+        _lastMemberInfo = member.GetInfo();
         _started.TrySetResult();
         if (_backend is not null)
         {
@@ -493,11 +495,11 @@ internal sealed partial class MemberHost
     {
         while (_inbox.Reader.TryRead(out var input))
         {
-            _inputs.Add(input);
+            _stepInputs.Add(input);
         }
 
-        _inputs.ForEach(input => FailInput(input, new Failure(FailureKind.Unavailable, GetNotRunningReason())));
-        _inputs.Clear();
+        _stepInputs.ForEach(input => FailInput(input, new Failure(FailureKind.Unavailable, GetNotRunningReason())));
+        _stepInputs.Clear();
     }
 
     private static void FailInput(MemberInput input, Failure failure)
@@ -513,7 +515,7 @@ internal sealed partial class MemberHost
             case MembershipChangeInput change:
                 change.Callback.OnFailed(failure);
                 break;
-            case InfoRequestInput request:
+            case MemberInfoRequest request:
                 request.Completion.TrySetResult(null);
                 break;
         }
@@ -550,13 +552,13 @@ internal sealed partial class MemberHost
             MaxPendingCommands = _options.MaxPendingRequests,
             MaxPendingReads = _options.MaxPendingRequests,
             MaxPendingBytes = Math.Min(_options.MaxRequestBytes, Replication.MemberOptions.DefaultMaxPendingBytes),
-            Capacity = Quotas.ForMemory(_options.EffectiveMemoryBytes, _options.MaxTopicBytes),
+            QuotaCapacity = Quotas.FromAvailableMemory(_options.EffectiveMemoryBytes, _options.MaxTopicBytes),
             IsSecure = _options.CertificateProvider is not null,
-            InitialConfiguration = WithAddresses(_bootstrap.Identity.Configuration!),
+            InitialConfiguration = WithMemberAddresses(_bootstrapMachine.Identity.Configuration!),
             Raft = new RaftOptions
             {
-                Self = _bootstrap.Identity.Id,
-                Voters = _bootstrap.Identity.Configuration!.Membership.Voters,
+                Self = _bootstrapMachine.Identity.MemberIdWithGeneration,
+                Voters = _bootstrapMachine.Identity.Configuration!.Membership.Voters,
                 ElectionTimeoutMin = _options.ElectionTimeoutMin,
                 ElectionTimeoutMax = _options.ElectionTimeoutMax,
                 HeartbeatInterval = _options.HeartbeatInterval,
@@ -566,7 +568,7 @@ internal sealed partial class MemberHost
     /// <summary>
     /// A roster of before the first change says nothing of addresses, and the one after it is made of what this gives.
     /// </summary>
-    private ClusterConfiguration WithAddresses(ClusterConfiguration configuration) =>
+    private ClusterConfiguration WithMemberAddresses(ClusterConfiguration configuration) =>
         configuration with
         {
             Members =

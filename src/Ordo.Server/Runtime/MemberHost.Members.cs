@@ -8,7 +8,7 @@ namespace Ordo.Server.Runtime;
 // Who takes part and who leads, when somebody asks for a change of it, and when it has changed.
 internal sealed partial class MemberHost
 {
-    private static readonly TimeSpan TransferPollInterval = TimeSpan.FromMilliseconds(10); // An election takes a few of them.
+    private static readonly TimeSpan LeaderTransferPollInterval = TimeSpan.FromMilliseconds(10); // An election takes a few of them.
 
     /// <summary>Has another member lead: the one that is named, or whoever suits best.</summary>
     /// <returns>Who leads then; this one still when nobody took over in time. Null when it did not lead.</returns>
@@ -21,14 +21,14 @@ internal sealed partial class MemberHost
 
         // Callers know only a member's number, but Raft identifies a replaced member by its generation too.
         var target = to is { } number ? info.Configuration[number]?.Id ?? new MemberId(number) : MemberId.None;
-        Post(new TransferLeadershipInput(target));
+        PostInput(new TransferLeadershipInput(target));
         for (
             var deadline = StepClock.Now + (2 * _options.ElectionTimeoutMax);
             to != Self.Value && _peerLinks.Count > 0 && StepClock.Now < deadline;
 
         )
         {
-            await Task.Delay(TransferPollInterval, _time);
+            await Task.Delay(LeaderTransferPollInterval, _time);
             if (await GetInfoAsync() is { Leader: { IsNone: false } leader } && leader != info.Self)
             {
                 return leader.Value;
@@ -74,7 +74,7 @@ internal sealed partial class MemberHost
                 handshake.From.Value,
                 await ChangeMembershipAsync(
                     principal,
-                    new MembershipChange.Add(handshake with { PeerAddress = address }, isLearner),
+                    new MembershipChange.AddMember(handshake with { PeerAddress = address }, isLearner),
                     timeout
                 )
             );
@@ -83,7 +83,7 @@ internal sealed partial class MemberHost
     /// <summary>Has the members changed, if this one leads; gives why not, null when the change is in force.</summary>
     public async Task<Failure?> ChangeMembershipAsync(Principal principal, MembershipChange change, TimeSpan timeout)
     {
-        var caller = new CommandTask();
+        var caller = new CommandCompletionSource();
         if (EnqueueRequest(new MembershipChangeInput(caller, change, principal)) is { } failure)
         {
             return failure;
@@ -108,9 +108,9 @@ internal sealed partial class MemberHost
                 return;
             }
 
-            var state = _bootstrap.State;
-            _bootstrap.UpdateConfiguration(configuration);
-            if (_bootstrap.State != state)
+            var state = _bootstrapMachine.State;
+            _bootstrapMachine.UpdateConfiguration(configuration);
+            if (_bootstrapMachine.State != state)
             {
                 OnBootstrapStateChanged();
             }
@@ -133,10 +133,10 @@ internal sealed partial class MemberHost
 
     private void UpdatePeerConnections()
     {
-        if (_bootstrap.Identity.Configuration is { } configuration)
+        if (_bootstrapMachine.Identity.Configuration is { } configuration)
         {
             _peerLinks.ApplyConfiguration(configuration);
-            _inboundPeers.CloseAllExcept(
+            _peerConnectionHandler.CloseAllExcept(
                 [.. configuration.Members.Where(entry => !entry.IsWaitingToJoin).Select(entry => entry.Id)],
                 configuration.IsSecure
             );

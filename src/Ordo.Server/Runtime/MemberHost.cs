@@ -25,7 +25,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     private readonly TimeProvider _time;
     private readonly StepClock _clock;
     private readonly MemberDirectory _directory;
-    private BootstrapMachine _bootstrap;
+    private BootstrapMachine _bootstrapMachine;
     private bool _isNewDirectory; // The directory belonged to no cluster when it was opened.
     private readonly Lock _bootstrapLock = new();
     private readonly Lock _stopLock = new();
@@ -39,18 +39,18 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     );
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _usersRecovered = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource _hasUsers = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _firstUserApplied = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _finalSnapshotSaved = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<string?> _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _stop = new();
     private CancellationTokenSource _eventLoopStop; // Ends with _stop, and before it when the directory is found to be of no use any more.
-    private readonly PeerConnectionHandler _inboundPeers;
+    private readonly PeerConnectionHandler _peerConnectionHandler;
     private Task _runTask = Task.CompletedTask;
     private Task? _stopTask;
-    private volatile LocalMemberInfo? _lastInfo;
-    private volatile MemberMetadata? _metadata;
-    private ulong _flushedRecord;
+    private volatile LocalMemberInfo? _lastMemberInfo;
+    private volatile MemberMetadata? _memberMetadata;
+    private ulong _flushedRecordNumber;
     private volatile string? _corruptionDetail; // What was found when the directory was read, as a sentence.
     private volatile IReadOnlyList<AccessUser> _users = [];
     private volatile int _featureLevel; // The feature level of the cluster, as far as applied.
@@ -90,7 +90,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
             EnsureSameBackend();
             if (options.BackendFactory is not null)
             {
-                members.Add(BootstrapMachine.ExternalBackendId); // 255, which the list of members may not have then.
+                members.Add(BootstrapMachine.ExternalBackendMemberId); // 255, which the list of members may not have then.
             }
 
             var identity = options.BackendFactory is not null
@@ -100,9 +100,9 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
                 ? identity
                 : identity with
                 {
-                    Configuration = WithAddresses(identity.Configuration!),
+                    Configuration = WithMemberAddresses(identity.Configuration!),
                 };
-            _bootstrap = new BootstrapMachine(
+            _bootstrapMachine = new BootstrapMachine(
                 members,
                 identity,
                 options.Bootstrap,
@@ -123,7 +123,11 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
         _peerLinks = new PeerLinks(Self, options.Members, (peer, endpoints) =>
             new PeerLink(peer, endpoints, this, _log, _time)
         );
-        _inboundPeers = new PeerConnectionHandler(this, loggerFactory.CreateLogger<PeerConnectionHandler>(), time);
+        _peerConnectionHandler = new PeerConnectionHandler(
+            this,
+            loggerFactory.CreateLogger<PeerConnectionHandler>(),
+            time
+        );
     }
 
     /// <summary>Opens a member's directory for a host that shows one line when that fails.</summary>
@@ -190,22 +194,22 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     /// Completes when <see cref="Users"/> contains every change in this member's own log, or there is no log to read.
     /// </summary>
     public Task UsersRecovered =>
-        _bootstrap.State == BootstrapState.Bootstrapped ? _usersRecovered.Task : Task.CompletedTask;
+        _bootstrapMachine.State == BootstrapState.Bootstrapped ? _usersRecovered.Task : Task.CompletedTask;
 
     /// <summary>Completes when this member has applied a user, or at once if no first admin is configured.</summary>
-    public Task FirstAdminCreated => _options.HasFirstAdmin ? _hasUsers.Task : Task.CompletedTask;
+    public Task FirstAdminCreated => _options.HasFirstAdmin ? _firstUserApplied.Task : Task.CompletedTask;
 
     /// <summary>Whether the cluster may have users that this member has not applied yet.</summary>
     public bool MayHaveUsers =>
         _featureLevel >= FeatureLevel.MembershipChanges
         || _options.CertificateProvider is not null
         || _options.BackendFactory is not null
-        || _bootstrap.Identity.Configuration is { Version: > 0 };
+        || _bootstrapMachine.Identity.Configuration is { Version: > 0 };
 
     /// <summary>Whether the directory belonged to no cluster when it was opened.</summary>
     public bool IsNewDirectory => _isNewDirectory;
 
-    public BootstrapState BootstrapState => _bootstrap.State;
+    public BootstrapState BootstrapState => _bootstrapMachine.State;
 
     /// <summary>
     /// Completes when the member takes requests, or says why it takes none for now; never, if it ends before.
@@ -229,7 +233,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     private MemberId Self { get; }
 
     public Task ServePeerAsync(Microsoft.AspNetCore.Connections.ConnectionContext connection) =>
-        _inboundPeers.OnConnectedAsync(connection);
+        _peerConnectionHandler.OnConnectedAsync(connection);
 
     /// <summary>Starts dialing the peers and, once the cluster is formed, the member itself.</summary>
     public void Start()
@@ -237,12 +241,12 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
         lock (_bootstrapLock)
         {
             LogInitialState();
-            if (_bootstrap.IsDiscovering)
+            if (_bootstrapMachine.IsDiscoveringCluster)
             {
                 _ = RunDiscoveryAsync();
             }
 
-            _peerLinks.ApplyConfiguration(_bootstrap.Identity.Configuration);
+            _peerLinks.ApplyConfiguration(_bootstrapMachine.Identity.Configuration);
         }
 
         _runTask = Task.Run(RunAsync);
@@ -261,7 +265,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
         TimeSpan timeout
     )
     {
-        var caller = new CommandTask();
+        var caller = new CommandCompletionSource();
         return
             TrySubmit(caller, principal, command, session, timeout, Activity.Current?.Context ?? default) is { } error
             ? Task.FromException<CommandOutcome>(new ArgumentException(error, nameof(command)))
@@ -291,11 +295,17 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
 
         var now = StepClock.Now;
         caller = Metrics.IsRequestTimingEnabled
-            ? new TimedCommand(caller, TimedCommand.GetOperationName(command), now, Metrics)
+            ? new CommandLatencyRecorder(caller, CommandLatencyRecorder.GetOperationName(command), now, Metrics)
             : caller;
-        if (trace.TraceFlags.HasFlag(ActivityTraceFlags.Recorded) && MemberTraces.Source.HasListeners())
+        if (trace.TraceFlags.HasFlag(ActivityTraceFlags.Recorded) && MemberTraceTimings.ActivitySource.HasListeners())
         {
-            caller = new TracedCommand(caller, TimedCommand.GetOperationName(command), trace, Id, Metrics.Traces);
+            caller = new TracedCommand(
+                caller,
+                CommandLatencyRecorder.GetOperationName(command),
+                trace,
+                Id,
+                Metrics.Traces
+            );
         }
 
         if (EnqueueRequest(new SubmitInput(caller, command, session, now + timeout, principal)) is { } failure)
@@ -309,9 +319,10 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     /// <inheritdoc/>
     public Task<ReadOutcome<T>> ReadAsync<T>(Func<OrdoState, T> read, bool local, TimeSpan timeout)
     {
-        var task = new ReadTask<T>(read);
+        var task = new ReadCompletionSource<T>(read);
         var now = StepClock.Now;
-        IReadCallback caller = !local && Metrics.IsRequestTimingEnabled ? new TimedRead(task, now, Metrics) : task;
+        IReadCallback caller =
+            !local && Metrics.IsRequestTimingEnabled ? new ReadLatencyRecorder(task, now, Metrics) : task;
         if (EnqueueRequest(new ReadInput(caller, local, now + timeout)) is { } failure)
         {
             caller.OnFailed(failure);
@@ -330,14 +341,14 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     )
         where T : class
     {
-        var caller = new WaitingReadTask<T>(name, read, _waitingReads);
+        var caller = new WaitingReadCompletionSource<T>(name, read, _waitingReads);
         if (EnqueueRequest(new ReadInput(caller, local, StepClock.Now + timeout)) is { } failure)
         {
             caller.OnFailed(failure);
         }
 
         await using var registration = cancellationToken.UnsafeRegister(
-            static (caller, token) => ((WaitingReadTask<T>)caller!).TrySetCanceled(token),
+            static (caller, token) => ((WaitingReadCompletionSource<T>)caller!).TrySetCanceled(token),
             caller
         );
         return await caller.Task;
@@ -346,15 +357,15 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     /// <summary>What the member shows of itself now; null while it does not run.</summary>
     public async Task<LocalMemberInfo?> GetInfoAsync()
     {
-        if (_lastInfo is null || _stop.IsCancellationRequested)
+        if (_lastMemberInfo is null || _stop.IsCancellationRequested)
         {
             return null;
         }
 
         var completion = new TaskCompletionSource<LocalMemberInfo?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        if (!_inbox.Writer.TryWrite(new InfoRequestInput(completion)))
+        if (!_inbox.Writer.TryWrite(new MemberInfoRequest(completion)))
         {
-            return _lastInfo; // Too busy to look: what it last showed.
+            return _lastMemberInfo; // Too busy to look: what it last showed.
         }
 
         await Task.WhenAny(completion.Task, _stopped.Task);
@@ -362,11 +373,11 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     }
 
     /// <summary>The id of the cluster that it belongs to; empty before one is formed.</summary>
-    public Guid ClusterId => _bootstrap.Identity.Configuration?.ClusterId ?? Guid.Empty;
+    public Guid ClusterId => _bootstrapMachine.Identity.Configuration?.ClusterId ?? Guid.Empty;
 
     public async Task<ClusterStatus> GetClusterStatusAsync() =>
         ClusterStatus.Create(
-            _bootstrap.Identity.Configuration,
+            _bootstrapMachine.Identity.Configuration,
             _options.Members,
             _peerLinks.GetLastHandshake,
             await GetInfoAsync(),
@@ -387,13 +398,13 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     private async Task StopCoreAsync()
     {
         _isDraining = true;
-        Post(new TransferLeadershipInput());
-        if (_lastInfo is not null)
+        PostInput(new TransferLeadershipInput());
+        if (_lastMemberInfo is not null)
         {
             await Task.WhenAny(_drained.Task, _stopped.Task, Task.Delay(DrainTimeout));
             if (_options.BackendFactory is not null)
             {
-                Post(new SnapshotDueInput());
+                PostInput(new SnapshotDueInput());
                 await Task.WhenAny(_finalSnapshotSaved.Task, _stopped.Task, Task.Delay(FinalSnapshotTimeout));
             }
         }
@@ -437,7 +448,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
         lock (_bootstrapLock)
         {
             UpdateBootstrapStatus();
-            return _bootstrap.BeginHandshake(peer, _metadata?.GetPeerIncarnation(peer)) with
+            return _bootstrapMachine.CreateOutgoingHandshake(peer, _memberMetadata?.GetPeerIncarnation(peer)) with
             {
                 PeerAddress = MemberAddress.Format(ConfiguredSelf.PeerEndPoint),
                 ApiAddress = ConfiguredSelf.ApiAddress,
@@ -452,11 +463,11 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     MemberCertificates? IPeerHost.Certificates => _options.CertificateProvider?.Invoke();
 
     bool IPeerHost.RequiresTls =>
-        _bootstrap.Identity.Configuration is { } configuration
+        _bootstrapMachine.Identity.Configuration is { } configuration
             ? configuration.IsSecure
             : _options.CertificateProvider is not null; // Nobody forms a cluster with strangers.
 
-    bool IPeerHost.IsBootstrapped => _bootstrap.State == BootstrapState.Bootstrapped;
+    bool IPeerHost.IsBootstrapped => _bootstrapMachine.State == BootstrapState.Bootstrapped;
 
     string? IPeerHost.HandleHandshake(Handshake handshake)
     {
@@ -468,10 +479,10 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
                 return Member.StoppingMessage;
             }
 
-            var (state, configuration) = (_bootstrap.State, _bootstrap.Identity.Configuration);
-            _bootstrap.FlushedRecord = Volatile.Read(ref _flushedRecord);
+            var (state, configuration) = (_bootstrapMachine.State, _bootstrapMachine.Identity.Configuration);
+            _bootstrapMachine.FlushedRecordNumber = Volatile.Read(ref _flushedRecordNumber);
             UpdateBootstrapStatus();
-            rejection = _bootstrap.HandleHandshake(handshake);
+            rejection = _bootstrapMachine.HandleHandshake(handshake);
             rejection =
                 handshake.MaxFeatureLevel < _featureLevel
                     ? new HandshakeRejection(
@@ -482,7 +493,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
             {
                 PersistIdentity();
             }
-            catch (DiskFullException) when (state == BootstrapState.Bootstrapped && _bootstrap.State == state)
+            catch (DiskFullException) when (state == BootstrapState.Bootstrapped && _bootstrapMachine.State == state)
             {
                 // Only the roster is newer, which the order tells again after a restart. It is written with the next
                 // change.
@@ -493,13 +504,13 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
                 return failure.Message;
             }
 
-            if (_bootstrap.State != state)
+            if (_bootstrapMachine.State != state)
             {
                 OnBootstrapStateChanged();
             }
 
             var addressChanged = rejection is null && _peerLinks.RecordHandshake(handshake);
-            if (addressChanged || _bootstrap.Identity.Configuration != configuration)
+            if (addressChanged || _bootstrapMachine.Identity.Configuration != configuration)
             {
                 UpdatePeerConnections();
             }
@@ -509,15 +520,15 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
 
         if (rejection is null or { ShouldNotifyLeader: true })
         {
-            Post(new HandshakeInput(handshake));
+            PostInput(new HandshakeInput(handshake));
         }
 
         if (handshake.IsRolledBack)
         {
-            Post(new PeerRolledBackInput(handshake.From));
+            PostInput(new PeerRolledBackInput(handshake.From));
         }
 
-        if (_peerRejections.Record(handshake.From, rejection))
+        if (_peerRejections.RecordHandshakeResult(handshake.From, rejection))
         {
             LogPeerRejected(handshake.From.Value, rejection!.Reason, Self.Value, _options.DataDirectory);
         }
@@ -525,27 +536,27 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
         return rejection?.Reason;
     }
 
-    void IPeerHost.OnLinkUp(MemberId peer) => Post(new PeerConnectedInput(peer));
+    void IPeerHost.OnLinkUp(MemberId peer) => PostInput(new PeerConnectedInput(peer));
 
-    void IPeerHost.OnLinkDown(MemberId peer) => Post(new PeerDisconnectedInput(peer));
+    void IPeerHost.OnLinkDown(MemberId peer) => PostInput(new PeerDisconnectedInput(peer));
 
     ValueTask IPeerHost.HandleMessageAsync(MemberId from, PeerMessage message) =>
         _inbox.Writer.WriteAsync(new PeerMessageInput(from, message), _stop.Token);
 
     private void PersistIdentity()
     {
-        if (!ReferenceEquals(_bootstrap.Identity, _directory.Identity))
+        if (!ReferenceEquals(_bootstrapMachine.Identity, _directory.Identity))
         {
-            _directory.UpdateIdentity(_bootstrap.Identity);
+            _directory.UpdateIdentity(_bootstrapMachine.Identity);
         }
 
-        if (_bootstrap.State != BootstrapState.Bootstrapping)
+        if (_bootstrapMachine.State != BootstrapState.Bootstrapping)
         {
             _bootstrapDecided.TrySetResult();
         }
 
         if (
-            _bootstrap.State != BootstrapState.Bootstrapped
+            _bootstrapMachine.State != BootstrapState.Bootstrapped
             || !_bootstrapped.TrySetResult()
             || !_isNewDirectory
             || _options.BackendFactory is not null
@@ -554,7 +565,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
             return;
         }
 
-        if (_bootstrap.Identity.Configuration is { Version: > 0, ClusterId: var cluster })
+        if (_bootstrapMachine.Identity.Configuration is { Version: > 0, ClusterId: var cluster })
         {
             LogJoined(Self.Value, cluster);
         }
@@ -580,13 +591,13 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
 
     private void OnBootstrapStateChanged()
     {
-        switch (_bootstrap.State)
+        switch (_bootstrapMachine.State)
         {
             case BootstrapState.DataLost:
-                LogDataLost(_options.DataDirectory, _bootstrap.DiscoveredClusterId, Self.Value);
+                LogDataLost(_options.DataDirectory, _bootstrapMachine.DiscoveredClusterId, Self.Value);
                 break;
             case BootstrapState.NotBootstrapped when _options.Bootstrap:
-                LogBootstrapSkipped(_bootstrap.DiscoveredClusterId, _options.SettingPrefix);
+                LogBootstrapSkipped(_bootstrapMachine.DiscoveredClusterId, _options.SettingPrefix);
                 break;
             case BootstrapState.DuplicateCluster:
                 StopDuplicateCluster();
@@ -598,7 +609,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
             case BootstrapState.Replaced:
                 _eventLoopStop.Cancel();
                 _bootstrapped.TrySetResult(); // An older copy never came that far.
-                Post(new WakeInput());
+                PostInput(new WakeUpInput());
                 break;
             case BootstrapState.RolledBack:
                 LogDirectoryRolledBack(_options.DataDirectory);
@@ -609,10 +620,10 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
 
     // A duplicate rejects requests at once, although its event loop stops only after the discovery has been saved.
     private Failure? GetNotRunningFailure() =>
-        _lastInfo is not null
+        _lastMemberInfo is not null
         && !_isDraining
         && !_eventLoopStop.IsCancellationRequested
-        && _bootstrap.State != BootstrapState.DuplicateCluster
+        && _bootstrapMachine.State != BootstrapState.DuplicateCluster
             ? null
             : new Failure(FailureKind.Unavailable, GetNotRunningReason());
 
@@ -640,7 +651,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     /// <summary>The loop has ended by itself, which is told in a moment.</summary>
     private bool HasFailed =>
         _eventLoopStop.IsCancellationRequested
-        && _bootstrap.State
+        && _bootstrapMachine.State
             is not (
                 BootstrapState.RolledBack
                 or BootstrapState.Removed
@@ -651,7 +662,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     /// <summary>Why the member takes no requests, in one sentence or two.</summary>
     public string GetNotRunningReason() =>
         (
-            _bootstrap.State,
+            _bootstrapMachine.State,
             _isDraining || _stopped.Task.IsCompleted || _stop.IsCancellationRequested || HasFailed
         ) switch
         {
@@ -661,8 +672,8 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
                 $"{_corruptionDetail} This member takes no part until the others, a majority of them, go on without its directory. Then it begins with an empty one.".TrimStart(),
             (BootstrapState.Bootstrapping, _) => DescribeBootstrapProgress(),
             (BootstrapState.DuplicateCluster, _) => DescribeDuplicateCluster(),
-            (BootstrapState.NotBootstrapped, _) when _bootstrap.DiscoveredClusterId != Guid.Empty =>
-                $"This member is no member of cluster {_bootstrap.DiscoveredClusterId} yet. Have it join: ordo cluster add {MemberAddress.Format(ConfiguredSelf.PeerEndPoint)}",
+            (BootstrapState.NotBootstrapped, _) when _bootstrapMachine.DiscoveredClusterId != Guid.Empty =>
+                $"This member is no member of cluster {_bootstrapMachine.DiscoveredClusterId} yet. Have it join: ordo cluster add {MemberAddress.Format(ConfiguredSelf.PeerEndPoint)}",
             (BootstrapState.Removed, _) =>
                 "This member was removed from the cluster, or another directory has its place. To have it join again, start it with an empty directory"
                     + $" and {_options.SettingPrefix}bootstrap off.",
@@ -671,10 +682,10 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
             (BootstrapState.RolledBack, _) =>
                 "The directory of this member is an older copy of the one it had, which had acknowledged more: it does not vote. Give it back its newest directory.",
             _ =>
-                $"The directory of this member is empty, but cluster {_bootstrap.DiscoveredClusterId} knows another one: it does not vote. Put its directory back, or, if that is lost: ordo cluster replace {Self}",
+                $"The directory of this member is empty, but cluster {_bootstrapMachine.DiscoveredClusterId} knows another one: it does not vote. Put its directory back, or, if that is lost: ordo cluster replace {Self}",
         };
 
-    private void Post(MemberInput input)
+    private void PostInput(MemberInput input)
     {
         if (!_inbox.Writer.TryWrite(input))
         {

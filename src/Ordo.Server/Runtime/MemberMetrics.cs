@@ -48,18 +48,18 @@ internal sealed class MemberMetrics : IDisposable
     private readonly Histogram<double> _flushDuration;
     private MemberStats? _statistics;
     private IReadOnlyList<(int Member, long Applied)> _peerAppliedIndexes = [];
-    private long _flushes;
+    private long _flushCount;
     private long _flushedBytes;
     private long _flushMicroseconds;
     private long _flushMaxMicroseconds;
-    private long _steps;
-    private long _inputs;
+    private long _stepCount;
+    private long _inputCount;
     private long _busyRejections;
     private long _framesSent;
     private long _bytesSent;
-    private long _snapshots;
+    private long _snapshotCount;
     private long _snapshotDiskFullErrors;
-    private long _repairs;
+    private long _corruptionRepairCount;
 
     public MemberMetrics(int member = 0)
     {
@@ -101,18 +101,18 @@ internal sealed class MemberMetrics : IDisposable
     /// </summary>
     internal Instant ResponseTimestamp { get; set; }
 
-    internal MemberTraces Traces { get; } = new();
+    internal MemberTraceTimings Traces { get; } = new();
 
     /// <summary>Whether somebody wants to know how long requests take: else no clock is read for them.</summary>
     internal bool IsRequestTimingEnabled => _requestDuration.Enabled;
 
-    public long SnapshotCount => Interlocked.Read(ref _snapshots);
+    public long SnapshotCount => Interlocked.Read(ref _snapshotCount);
 
     /// <summary>How many snapshots, own and received ones, could not be written because the disk was full.</summary>
     public long SnapshotDiskFullCount => Interlocked.Read(ref _snapshotDiskFullErrors);
 
     /// <summary>How often something on the disk was found damaged while the member ran, and written anew.</summary>
-    public long RepairCount => Interlocked.Read(ref _repairs);
+    public long CorruptionRepairCount => Interlocked.Read(ref _corruptionRepairCount);
 
     private MemberStats? Statistics
     {
@@ -143,7 +143,7 @@ internal sealed class MemberMetrics : IDisposable
     internal void RecordFlush(TimeSpan duration, long totalBytes)
     {
         var microseconds = (long)duration.TotalMicroseconds;
-        Interlocked.Increment(ref _flushes);
+        Interlocked.Increment(ref _flushCount);
         Interlocked.Exchange(ref _flushedBytes, totalBytes);
         Interlocked.Add(ref _flushMicroseconds, microseconds);
         if (microseconds > Interlocked.Read(ref _flushMaxMicroseconds))
@@ -170,10 +170,10 @@ internal sealed class MemberMetrics : IDisposable
         }
     }
 
-    internal void RecordStep(int inputs)
+    internal void RecordEventLoopStep(int inputs)
     {
-        Interlocked.Increment(ref _steps);
-        Interlocked.Add(ref _inputs, inputs);
+        Interlocked.Increment(ref _stepCount);
+        Interlocked.Add(ref _inputCount, inputs);
     }
 
     internal void RecordBusyRejection() => Interlocked.Increment(ref _busyRejections);
@@ -184,9 +184,9 @@ internal sealed class MemberMetrics : IDisposable
         Interlocked.Add(ref _bytesSent, bytes);
     }
 
-    internal void RecordSnapshotSaved() => Interlocked.Increment(ref _snapshots);
+    internal void RecordSnapshotSaved() => Interlocked.Increment(ref _snapshotCount);
 
-    internal void RecordRepair() => Interlocked.Increment(ref _repairs);
+    internal void RecordCorruptionRepair() => Interlocked.Increment(ref _corruptionRepairCount);
 
     internal void RecordSnapshotDiskFull() => Interlocked.Increment(ref _snapshotDiskFullErrors);
 
@@ -240,7 +240,7 @@ internal sealed class MemberMetrics : IDisposable
     private void RegisterStateMetrics()
     {
         AddGauge("ordo.position", "The position of the state: how many commands were delivered ever.", stats =>
-            stats.Position
+            stats.StateMachinePosition
         );
         AddGauge("ordo.sequences", "How many sequences there are.", stats => stats.SequenceCount);
         AddGauge("ordo.idempotency_keys", "The number of stored idempotency keys.", stats => stats.IdempotencyKeyCount);
@@ -272,7 +272,7 @@ internal sealed class MemberMetrics : IDisposable
 
     private void RegisterActivityMetrics()
     {
-        AddCounter("ordo.flushes", "Flushes of the log.", () => Interlocked.Read(ref _flushes));
+        AddCounter("ordo.flushes", "Flushes of the log.", () => Interlocked.Read(ref _flushCount));
         AddCounter(
             "ordo.flushed",
             "Bytes of log records that the flushes made durable.",
@@ -291,8 +291,12 @@ internal sealed class MemberMetrics : IDisposable
             "s",
             "The longest flush."
         );
-        AddCounter("ordo.event_loop.steps", "Steps of the member's event loop.", () => Interlocked.Read(ref _steps));
-        AddCounter("ordo.event_loop.inputs", "Inputs handled by the event loop.", () => Interlocked.Read(ref _inputs));
+        AddCounter("ordo.event_loop.steps", "Steps of the member's event loop.", () =>
+            Interlocked.Read(ref _stepCount)
+        );
+        AddCounter("ordo.event_loop.inputs", "Inputs handled by the event loop.", () =>
+            Interlocked.Read(ref _inputCount)
+        );
         AddCounter("ordo.requests.overloaded", "Requests refused because the inbox was full.", () =>
             Interlocked.Read(ref _busyRejections)
         );
@@ -302,7 +306,9 @@ internal sealed class MemberMetrics : IDisposable
         AddCounter("ordo.snapshots.disk_full", "Snapshots that found no room on the disk.", () =>
             SnapshotDiskFullCount
         );
-        AddCounter("ordo.repairs", "Files found damaged while the member ran, and written anew.", () => RepairCount);
+        AddCounter("ordo.repairs", "Files found damaged while the member ran, and written anew.", () =>
+            CorruptionRepairCount
+        );
     }
 
     private void AddCounter(string name, string description, Func<long> value, string? unit = null) =>
@@ -312,7 +318,7 @@ internal sealed class MemberMetrics : IDisposable
     private void AddCounter(string name, string description, Func<MemberStats, long> value) =>
         Meter.CreateObservableCounter(
             name,
-            () => Observe(stats => [new Measurement<long>(value(stats))]),
+            () => ObserveStatistics(stats => [new Measurement<long>(value(stats))]),
             unit: null,
             description
         );
@@ -320,7 +326,7 @@ internal sealed class MemberMetrics : IDisposable
     private void AddGauge(string name, string description, Func<MemberStats, long> value, string? unit = null) =>
         Meter.CreateObservableGauge(
             name,
-            () => Observe(stats => [new Measurement<long>(value(stats))]),
+            () => ObserveStatistics(stats => [new Measurement<long>(value(stats))]),
             unit,
             description
         );
@@ -329,10 +335,11 @@ internal sealed class MemberMetrics : IDisposable
         string name,
         string description,
         Func<MemberStats, IEnumerable<Measurement<long>>> values
-    ) => Meter.CreateObservableGauge(name, () => Observe(values), unit: null, description);
+    ) => Meter.CreateObservableGauge(name, () => ObserveStatistics(values), unit: null, description);
 
-    private IEnumerable<Measurement<long>> Observe(Func<MemberStats, IEnumerable<Measurement<long>>> values) =>
-        Statistics is { } stats ? values(stats) : [];
+    private IEnumerable<Measurement<long>> ObserveStatistics(
+        Func<MemberStats, IEnumerable<Measurement<long>>> values
+    ) => Statistics is { } stats ? values(stats) : [];
 
     private static Measurement<long> CreateMeasurement(long value, string label, string labelValue) =>
         new(value, new KeyValuePair<string, object?>(label, labelValue));

@@ -21,9 +21,9 @@ internal sealed class PendingRestore : IDisposable
     private PendingRestore(IDisk disk, StorageLock storageLock) => (_disk, _lock) = (disk, storageLock);
 
     /// <summary>Whether a restore into a directory has begun and has not finished.</summary>
-    public static bool ExistsIn(string path) => File.Exists(Path.Combine(path, MarkerFileName));
+    public static bool ExistsInDirectory(string path) => File.Exists(Path.Combine(path, MarkerFileName));
 
-    /// <summary>The message for a directory for which <see cref="ExistsIn"/> is true.</summary>
+    /// <summary>The message for a directory for which <see cref="ExistsInDirectory"/> is true.</summary>
     public static string DescribeUnfinished(string path) =>
         $"A restore into {path} did not finish. Run the same 'ordo restore' or 'ordo cluster recover' command again. "
         + "Do not bootstrap a new cluster instead, because it would issue the same numbers again.";
@@ -53,7 +53,7 @@ internal sealed class PendingRestore : IDisposable
     /// <param name="configuration">The result of <see cref="ClusterRestore.InitializeState"/>.</param>
     /// <param name="state">The state that was passed to it.</param>
     /// <param name="predecessor">The ID of the cluster that the state comes from, or an empty ID.</param>
-    public void Write(
+    public void WriteMemberFiles(
         MemberId firstMember,
         ClusterConfiguration configuration,
         OrdoState state,
@@ -64,21 +64,29 @@ internal sealed class PendingRestore : IDisposable
         var folder = MemberDirectory.NewQuarantineFolderName();
         foreach (var name in _disk.ListFiles().Where(name => name is not (StorageLock.FileName or MarkerFileName)))
         {
-            _disk.Quarantine(name, folder);
+            _disk.QuarantineFile(name, folder);
         }
 
         _disk.FlushDirectory();
         var random = (uint)Random.Shared.Next();
         MemberDirectory.SaveIdentity(
             _disk,
-            ClusterRestore.WriteStorage(_disk, firstMember, configuration, state, new WalOptions(), random, predecessor)
+            ClusterRestore.WriteDataDirectory(
+                _disk,
+                firstMember,
+                configuration,
+                state,
+                new WalOptions(),
+                random,
+                predecessor
+            )
         );
     }
 
     /// <summary>Removes the marker, so that the member may start. Everything else must be durable by now.</summary>
     public void Complete()
     {
-        _disk.Delete(MarkerFileName);
+        _disk.DeleteFile(MarkerFileName);
         _disk.FlushDirectory();
     }
 
@@ -88,8 +96,8 @@ internal sealed class PendingRestore : IDisposable
     {
         if (_canCancel)
         {
-            _disk.Delete(MarkerFileName);
-            _disk.Delete(StorageLock.FileName);
+            _disk.DeleteFile(MarkerFileName);
+            _disk.DeleteFile(StorageLock.FileName);
             _disk.FlushDirectory();
         }
 
@@ -108,7 +116,7 @@ internal sealed class PendingRestore : IDisposable
                 throw new MemberInvariantException($"{path} is in use. Restore into an empty directory.");
             }
 
-            _disk.Create(MarkerFileName).Dispose();
+            _disk.CreateFile(MarkerFileName).Dispose();
             _canCancel = true;
         }
 

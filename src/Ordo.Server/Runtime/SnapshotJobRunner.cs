@@ -17,17 +17,17 @@ internal sealed partial class SnapshotJobRunner(
 {
     private readonly SerialJobQueue _writeQueue = new();
     private readonly SerialJobQueue _readQueue = new();
-    private SnapshotJobs? _worker;
+    private SnapshotJobs? _snapshotJobs;
     private bool _isDiskFull;
 
     /// <summary>Completes when no snapshot is being worked on; soon after a stop is asked for.</summary>
     public Task WhenIdle => Task.WhenAll(_writeQueue.WhenIdle, _readQueue.WhenIdle);
 
-    public void Schedule(MemberEffects effects)
+    public void ScheduleJobs(MemberEffects effects)
     {
-        _worker ??= new SnapshotJobs(storage, releaseLog, Report, stop);
-        _readQueue.Add(_worker.GetReadJobs(effects), RunJob);
-        _writeQueue.Add(_worker.GetWriteJobs(effects), RunJob);
+        _snapshotJobs ??= new SnapshotJobs(storage, releaseLog, ReportJobResult, stop);
+        _readQueue.Add(_snapshotJobs.GetReadJobs(effects), RunJob);
+        _writeQueue.Add(_snapshotJobs.GetWriteJobs(effects), RunJob);
     }
 
     private void RunJob(Action job)
@@ -53,7 +53,7 @@ internal sealed partial class SnapshotJobRunner(
         }
     }
 
-    private void Report(MemberInput input)
+    private void ReportJobResult(MemberInput input)
     {
         switch (input)
         {
@@ -65,7 +65,7 @@ internal sealed partial class SnapshotJobRunner(
                 SetDiskFull(isFull: false);
                 break;
             case CorruptionInput corruption:
-                metrics.RecordRepair();
+                metrics.RecordCorruptionRepair();
                 LogCorruption(corruption.Summary);
                 break;
             case SnapshotSavedInput or SnapshotInstallFailedInput:

@@ -35,9 +35,9 @@ internal sealed class StorageThread : IDisposable
         _thread.Start();
     }
 
-    public void Write(LogRecord record) => _jobs.Add(new LogJob(record, default));
+    public void EnqueueRecord(LogRecord record) => _jobs.Add(new LogJob(record, default));
 
-    public void ReleaseUpTo(LogIndex snapshotIndex) => _jobs.Add(new LogJob(Record: null, snapshotIndex));
+    public void EnqueueLogCompaction(LogIndex snapshotIndex) => _jobs.Add(new LogJob(Record: null, snapshotIndex));
 
     /// <summary>Lets what was given be written, and ends.</summary>
     public void Dispose()
@@ -52,7 +52,7 @@ internal sealed class StorageThread : IDisposable
         {
             while (!_jobs.IsCompleted)
             {
-                var wait = Step();
+                var wait = RunStep();
                 while (_jobs.TryDequeue(out var job, wait))
                 {
                     _logWorker.AddJob(job);
@@ -71,7 +71,7 @@ internal sealed class StorageThread : IDisposable
     }
 
     /// <summary>Does the next piece of work; gives how long to wait for a job before the one after it.</summary>
-    private TimeSpan Step()
+    private TimeSpan RunStep()
     {
         switch (_logWorker.Step())
         {

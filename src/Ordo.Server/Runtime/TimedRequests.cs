@@ -5,8 +5,12 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Runtime;
 
 /// <summary>Tells how long a command took, before its caller hears of the outcome.</summary>
-internal sealed class TimedCommand(ICommandCallback caller, string operation, Instant startedAt, MemberMetrics metrics)
-    : ICommandCallback
+internal sealed class CommandLatencyRecorder(
+    ICommandCallback caller,
+    string operation,
+    Instant startedAt,
+    MemberMetrics metrics
+) : ICommandCallback
 {
     private const string RejectedErrorType = "rejected";
 
@@ -42,19 +46,20 @@ internal sealed class TimedCommand(ICommandCallback caller, string operation, In
 }
 
 /// <summary>The same for a linearizable read.</summary>
-internal sealed class TimedRead(IReadCallback caller, Instant startedAt, MemberMetrics metrics) : IReadCallback
+internal sealed class ReadLatencyRecorder(IReadCallback caller, Instant startedAt, MemberMetrics metrics)
+    : IReadCallback
 {
     private const string OperationName = "read";
 
-    public void Run(OrdoState state)
+    public void ReadState(OrdoState state)
     {
         metrics.RecordRequest(OperationName, error: null, startedAt);
-        caller.Run(state);
+        caller.ReadState(state);
     }
 
     public void OnFailed(in Failure failure)
     {
-        metrics.RecordRequest(OperationName, TimedCommand.GetErrorType(failure), startedAt);
+        metrics.RecordRequest(OperationName, CommandLatencyRecorder.GetErrorType(failure), startedAt);
         caller.OnFailed(failure);
     }
 }

@@ -6,10 +6,10 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Runtime;
 
 /// <summary>The times that the spans of a member's commands are made of; noted only while somebody listens.</summary>
-internal sealed class MemberTraces
+internal sealed class MemberTraceTimings
 {
     /// <summary>The source of every member's spans.</summary>
-    public static readonly ActivitySource Source = new(MemberMetrics.MeterName);
+    public static readonly ActivitySource ActivitySource = new(MemberMetrics.MeterName);
 
     private const int MaxRecentFlushes = 16; // A command sees one or two; one that waits long for a majority need not list them all.
 
@@ -22,7 +22,7 @@ internal sealed class MemberTraces
     /// <summary>Notes a flush that is over just now.</summary>
     public void RecordFlush(TimeSpan duration)
     {
-        if (!Source.HasListeners())
+        if (!ActivitySource.HasListeners())
         {
             return;
         }
@@ -59,7 +59,7 @@ internal sealed class TracedCommand(
     string operation,
     ActivityContext parent,
     int member,
-    MemberTraces traces
+    MemberTraceTimings traces
 ) : ICommandCallback
 {
     private readonly Instant _submittedAt = StepClock.Now;
@@ -101,7 +101,7 @@ internal sealed class TracedCommand(
     {
         var utcNow = DateTimeOffset.UtcNow;
         var kind = parent.IsRemote ? ActivityKind.Server : ActivityKind.Internal;
-        using var commandSpan = MemberTraces.Source.StartActivity(
+        using var commandSpan = MemberTraceTimings.ActivitySource.StartActivity(
             $"ordo.{operation}",
             kind,
             parent,
@@ -118,7 +118,7 @@ internal sealed class TracedCommand(
         var appliedAt = Instant.Max(dequeuedAt, Instant.Min(traces.StepStartedAt, now));
         AddSpan("ordo.queue", _submittedAt, dequeuedAt);
         using (
-            var replicationSpan = MemberTraces.Source.StartActivity(
+            var replicationSpan = MemberTraceTimings.ActivitySource.StartActivity(
                 "ordo.replicate",
                 ActivityKind.Internal,
                 commandSpan.Context,
@@ -137,7 +137,7 @@ internal sealed class TracedCommand(
 
         void AddSpan(string name, Instant start, Instant end)
         {
-            using var span = MemberTraces.Source.StartActivity(
+            using var span = MemberTraceTimings.ActivitySource.StartActivity(
                 name,
                 ActivityKind.Internal,
                 parentContext: default,

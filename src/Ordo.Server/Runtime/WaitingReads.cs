@@ -11,18 +11,18 @@ internal sealed class WaitingReads
 {
     private const int MinSweepThreshold = 64;
 
-    private readonly Dictionary<string, List<IWaitingRead>> _byName = [];
+    private readonly Dictionary<string, List<IWaitingRead>> _readsByResourceName = [];
     private int _sweepThreshold = MinSweepThreshold;
     private OrdoState? _state;
 
     public void Add(string name, IWaitingRead read)
     {
-        if (_byName.Count >= _sweepThreshold)
+        if (_readsByResourceName.Count >= _sweepThreshold)
         {
-            RemoveAbandonedNames();
+            RemoveAbandonedReads();
         }
 
-        ref var reads = ref CollectionsMarshal.GetValueRefOrAddDefault(_byName, name, out _);
+        ref var reads = ref CollectionsMarshal.GetValueRefOrAddDefault(_readsByResourceName, name, out _);
         reads ??= [];
         if (reads.Count == reads.Capacity)
         {
@@ -35,19 +35,19 @@ internal sealed class WaitingReads
     /// <summary>
     /// Runs those whose time may have come; all, when the state is another one since a snapshot was installed.
     /// </summary>
-    public void RunChanged(OrdoState state)
+    public void RerunReadsAffectedByChanges(OrdoState state)
     {
-        if (_byName.Count > 0 && !ReferenceEquals(state, _state))
+        if (_readsByResourceName.Count > 0 && !ReferenceEquals(state, _state))
         {
-            state.ChangedTopics.UnionWith(_byName.Keys);
+            state.ChangedTopics.UnionWith(_readsByResourceName.Keys);
         }
 
         _state = state;
         foreach (var name in state.ChangedTopics)
         {
-            if (_byName.Remove(name, out var reads))
+            if (_readsByResourceName.Remove(name, out var reads))
             {
-                reads.ForEach(read => read.Run(state));
+                reads.ForEach(read => read.ReadState(state));
             }
         }
 
@@ -57,26 +57,26 @@ internal sealed class WaitingReads
     /// <summary>The member stops: everybody who waits gets a failure.</summary>
     public void FailAll(in Failure failure)
     {
-        foreach (var read in _byName.Values.SelectMany(static reads => reads))
+        foreach (var read in _readsByResourceName.Values.SelectMany(static reads => reads))
         {
             read.OnFailed(failure);
         }
 
-        _byName.Clear();
+        _readsByResourceName.Clear();
     }
 
     /// <summary>A reader may wait for a topic that is never created, so no change would remove its name.</summary>
-    private void RemoveAbandonedNames()
+    private void RemoveAbandonedReads()
     {
-        foreach (var (name, reads) in _byName)
+        foreach (var (name, reads) in _readsByResourceName)
         {
             if (reads.TrueForAll(static read => read.IsCompleted))
             {
-                _byName.Remove(name);
+                _readsByResourceName.Remove(name);
             }
         }
 
-        _sweepThreshold = Math.Max(MinSweepThreshold, 2 * _byName.Count);
+        _sweepThreshold = Math.Max(MinSweepThreshold, 2 * _readsByResourceName.Count);
     }
 }
 
@@ -87,14 +87,14 @@ internal interface IWaitingRead : IReadCallback
 }
 
 /// <summary>A read that is run until it finds something.</summary>
-internal sealed class WaitingReadTask<T>(string name, Func<OrdoState, T?> read, WaitingReads waitingReads)
+internal sealed class WaitingReadCompletionSource<T>(string name, Func<OrdoState, T?> read, WaitingReads waitingReads)
     : TaskCompletionSource<ReadOutcome<T>>(TaskCreationOptions.RunContinuationsAsynchronously),
         IWaitingRead
     where T : class
 {
     public bool IsCompleted => Task.IsCompleted;
 
-    public void Run(OrdoState state)
+    public void ReadState(OrdoState state)
     {
         if (IsCompleted)
         {

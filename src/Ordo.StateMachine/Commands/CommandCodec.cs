@@ -10,7 +10,7 @@ public static class CommandCodec
     /// <summary>
     /// The longest encoded command (PROMISES, Limits). Batches, log records and peer frames are sized after it.
     /// </summary>
-    public const int MaxBytes = 1 << 20;
+    public const int MaxCommandBytes = 1 << 20;
 
     /// <summary>
     /// The latest time stamp: the end of the year 9999, in unix milliseconds. Sums of times stay far from overflow.
@@ -45,14 +45,14 @@ public static class CommandCodec
         var start = writer.Length;
         header.WriteTo(writer);
         command.WriteTo(writer);
-        if (writer.Length - start > MaxBytes)
+        if (writer.Length - start > MaxCommandBytes)
         {
-            throw new ArgumentException($"A command is at most {MaxBytes} bytes.", nameof(command));
+            throw new ArgumentException($"A command is at most {MaxCommandBytes} bytes.", nameof(command));
         }
     }
 
     /// <summary>A copy of a valid encoded command that carries another time.</summary>
-    public static byte[] WithTime(ReadOnlySpan<byte> command, long timeMs)
+    public static byte[] CopyWithTimestamp(ReadOnlySpan<byte> command, long timeMs)
     {
         var reader = new ByteReader(command);
         var header = CommandHeader.Read(ref reader);
@@ -66,7 +66,7 @@ public static class CommandCodec
     /// Whether the bytes are one valid command of this origin. Nothing else is ordered: no member could apply it.
     /// </summary>
     /// <param name="wakesReaders">Whether somebody may wait for what it changes: a reader of a topic.</param>
-    public static bool IsValidCommandFrom(Origin origin, ReadOnlySpan<byte> bytes, out bool wakesReaders)
+    public static bool IsValidCommandFromOrigin(Origin origin, ReadOnlySpan<byte> bytes, out bool wakesReaders)
     {
         var isValid = EncodedCommand.TryRead(bytes, out var encoded) && encoded.Header.Origin == origin;
         wakesReaders = encoded.Kind == CommandKind.Publish;

@@ -8,8 +8,8 @@ namespace Ordo.StateMachine;
 /// </summary>
 public readonly record struct CommandResult
 {
-    private const int MaxFlags = 0b111;
-    private const int TemplateBit = 1 << 7;
+    private const int ValidFlagsMask = 0b111;
+    private const int HasTemplateBit = 1 << 7;
 
     private readonly ReplaySource _replaySource;
 
@@ -64,7 +64,7 @@ public readonly record struct CommandResult
     public long SequenceStart { get; init; }
 
     /// <summary>next, create, set: the distance from one id to the next.</summary>
-    public long Step { get; init; }
+    public long SequenceStep { get; init; }
 
     /// <summary>create, set: how long the sequence keeps keys, in milliseconds.</summary>
     public long KeyRetentionMs { get; init; }
@@ -78,7 +78,7 @@ public readonly record struct CommandResult
     public ulong SessionId { get; init; }
 
     /// <summary>issue, void: how the numbers are printed, and what their documents are dated.</summary>
-    public NumberTemplate? Template { get; init; }
+    public NumberTemplate? NumberTemplate { get; init; }
 
     public static CommandResult FromStatus(CommandStatus status) => new() { Status = status };
 
@@ -94,14 +94,14 @@ public readonly record struct CommandResult
         fieldMask |= WriteField(writer, FirstValue, 1);
         fieldMask |= WriteField(writer, LastValue, 1 << 1);
         fieldMask |= WriteField(writer, SequenceStart, 1 << 2);
-        fieldMask |= WriteField(writer, Step, 1 << 3);
+        fieldMask |= WriteField(writer, SequenceStep, 1 << 3);
         fieldMask |= WriteField(writer, KeyRetentionMs, 1 << 4);
         fieldMask |= WriteField(writer, KeyExpiresAtMs, 1 << 5);
         fieldMask |= WriteField(writer, (long)SessionId, 1 << 6);
-        if (Template is { } template)
+        if (NumberTemplate is { } template)
         {
             template.WriteTo(writer);
-            fieldMask |= TemplateBit;
+            fieldMask |= HasTemplateBit;
         }
 
         writer.GetWrittenSlice(maskOffset, 1)[0] = (byte)fieldMask;
@@ -121,13 +121,13 @@ public readonly record struct CommandResult
             FirstValue = ReadField(ref reader, mask, 1),
             LastValue = ReadField(ref reader, mask, 1 << 1),
             SequenceStart = ReadField(ref reader, mask, 1 << 2),
-            Step = ReadField(ref reader, mask, 1 << 3),
+            SequenceStep = ReadField(ref reader, mask, 1 << 3),
             KeyRetentionMs = ReadField(ref reader, mask, 1 << 4),
             KeyExpiresAtMs = ReadField(ref reader, mask, 1 << 5),
             SessionId = (ulong)ReadField(ref reader, mask, 1 << 6),
-            Template = (mask & TemplateBit) != 0 ? NumberTemplate.Read(ref reader) : null,
+            NumberTemplate = (mask & HasTemplateBit) != 0 ? NumberTemplate.Read(ref reader) : null,
         };
-        if (flags > MaxFlags || status == CommandStatus.None || !Enum.IsDefined(status))
+        if (flags > ValidFlagsMask || status == CommandStatus.None || !Enum.IsDefined(status))
         {
             reader.MarkFailed();
         }

@@ -55,10 +55,10 @@ internal readonly ref struct EncodedCommand
                 SetAccessCommand.Read(command.Kind, ref reader);
                 break;
             case 5 when command.Kind == CommandKind.IssueNumbers:
-                IssueCommandFields.Read(ref reader);
+                IssueNumbersCommandFields.Read(ref reader);
                 break;
             case 5 when command.Kind == CommandKind.ReleaseRegisterFence:
-                ReleaseFenceCommand.ReadWithNumbers(ref reader);
+                ReleaseFenceCommand.ReadWithLastUsedNumbers(ref reader);
                 break;
             case 5:
                 RegisterCommand.Read(command.Kind, ref reader);
@@ -74,7 +74,7 @@ internal readonly ref struct EncodedCommand
         var isFirstLevel = FeatureLevel.GetRequiredLevel(command.Kind) == FeatureLevel.Initial;
         return reader.IsFullyConsumed
             && header.WallClockMs.HasValue != isFirstLevel
-            && bytes.Length <= CommandCodec.MaxBytes;
+            && bytes.Length <= CommandCodec.MaxCommandBytes;
     }
 
     public Command ToCommand()
@@ -91,8 +91,8 @@ internal readonly ref struct EncodedCommand
             4 => SetAccessCommand.Read(Kind, ref fields),
             5 => Kind switch
             {
-                CommandKind.IssueNumbers => IssueCommandFields.Read(ref fields).ToCommand(),
-                CommandKind.ReleaseRegisterFence => ReleaseFenceCommand.ReadWithNumbers(ref fields),
+                CommandKind.IssueNumbers => IssueNumbersCommandFields.Read(ref fields).ToCommand(),
+                CommandKind.ReleaseRegisterFence => ReleaseFenceCommand.ReadWithLastUsedNumbers(ref fields),
                 _ => RegisterCommand.Read(Kind, ref fields),
             },
             6 => SetQuotasCommand.Read(ref fields),

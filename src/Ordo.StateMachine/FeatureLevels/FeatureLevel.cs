@@ -46,7 +46,7 @@ public sealed class FeatureLevel : IStateFeature
             _ => Registers,
         };
 
-    CommandResult IStateFeature.Execute(in EncodedCommand command, CommandContext context)
+    CommandResult IStateFeature.ExecuteCommand(in EncodedCommand command, CommandContext context)
     {
         var fields = command.FieldReader;
         Raise(ReadLevel(ref fields));
@@ -61,15 +61,15 @@ public sealed class FeatureLevel : IStateFeature
         return false;
     }
 
-    void IStateFeature.Capture(ICollection<ISnapshotSection> sections)
+    void IStateFeature.CaptureSnapshot(ICollection<ISnapshotSection> sections)
     {
         if (_row is { } row)
         {
-            sections.Add(new SnapshotSection(row));
+            sections.Add(new FeatureLevelSnapshotSection(row));
         }
     }
 
-    bool? IStateFeature.TryLoad(
+    bool? IStateFeature.TryLoadSnapshotRecord(
         RecordKind kind,
         ref ByteReader fields,
         ReadOnlySpan<byte> record,
@@ -117,7 +117,7 @@ public sealed class FeatureLevel : IStateFeature
         _row = row;
     }
 
-    private sealed class SnapshotSection(FeatureLevelRow row) : ISnapshotSection
+    private sealed class FeatureLevelSnapshotSection(FeatureLevelRow row) : ISnapshotSection
     {
         public RecordKind Kind => RecordKind.FeatureLevel;
 

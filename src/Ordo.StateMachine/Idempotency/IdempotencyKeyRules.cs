@@ -37,13 +37,13 @@ public static class IdempotencyKeyRules
 }
 
 /// <summary>What a key got, and the ordered time (unix milliseconds) from which on it is forgotten.</summary>
-/// <param name="Template">How its numbers are printed; null for ids.</param>
+/// <param name="NumberTemplate">How its numbers are printed; null for ids.</param>
 /// <param name="IsVoided">Whether one of them is void by now.</param>
 public readonly record struct IdempotencyKeyInfo(
     long FirstId,
     long LastId,
     long Step,
     long ExpiresAtMs,
-    NumberTemplate? Template = null,
+    NumberTemplate? NumberTemplate = null,
     bool IsVoided = false
 );

@@ -20,14 +20,16 @@ internal sealed class IdempotencyKeyStore(ContentHash contentHash, StateLimits l
     /// Returns the result that rejects a command, or null if it has no key or its key fits the quota.
     /// </summary>
     public CommandResult? CheckQuota(ReadOnlySpan<byte> key, CommandContext context) =>
-        key.IsEmpty ? null : quotas.CheckQuota(QuotaResource.Keys, context.User, MemoryFootprint.ForKey(key.Length));
+        key.IsEmpty
+            ? null
+            : quotas.CheckQuota(QuotaResource.Keys, context.User, MemoryFootprint.ForIdempotencyKey(key.Length));
 
     /// <summary>Adds a record to the table of its owner. There must be room.</summary>
     public void Add(IdempotencyKeyTable table, IdempotencyRecord record)
     {
         contentHash.Add(table.Add(record));
         Count++;
-        quotas.Charge(QuotaResource.Keys, record.OwnerId, MemoryFootprint.ForKey(record.Key.Length));
+        quotas.Charge(QuotaResource.Keys, record.OwnerId, MemoryFootprint.ForIdempotencyKey(record.Key.Length));
         if (table.Count == 1)
         {
             ScheduleExpiry(table);
@@ -66,7 +68,7 @@ internal sealed class IdempotencyKeyStore(ContentHash contentHash, StateLimits l
             contentHash.Remove(table.HashSum);
             Count -= table.Count;
             _tablesByExpiry.Remove(table, out _, out _);
-            foreach (var record in table.Capture().EnumerateRecords())
+            foreach (var record in table.CaptureSnapshot().EnumerateRecords())
             {
                 RefundQuota(record);
             }
@@ -74,7 +76,7 @@ internal sealed class IdempotencyKeyStore(ContentHash contentHash, StateLimits l
     }
 
     private void RefundQuota(IdempotencyRecord record) =>
-        quotas.Refund(QuotaResource.Keys, record.OwnerId, MemoryFootprint.ForKey(record.Key.Length));
+        quotas.Refund(QuotaResource.Keys, record.OwnerId, MemoryFootprint.ForIdempotencyKey(record.Key.Length));
 
     private void ScheduleExpiry(IdempotencyKeyTable table) =>
         _tablesByExpiry.Enqueue(table, new ExpiryEntry(table.NextExpiryMs, table.ScopeName));

@@ -85,5 +85,5 @@ internal sealed class IdempotencyKeyTable
         return hash;
     }
 
-    public KeyExpiryQueue.CapturedRange Capture() => _byExpiry.Capture();
+    public KeyExpiryQueue.KeyQueueSnapshot CaptureSnapshot() => _byExpiry.CaptureSnapshot();
 }

@@ -19,7 +19,7 @@ internal readonly struct IdempotencyRecord
     public ReadOnlySpan<byte> Key => Bytes.AsSpan(KeyOffset, Bytes[KeyOffset - 1]);
 
     /// <summary>The ordered time, in unix milliseconds, from which on the key is forgotten.</summary>
-    public long ExpiresAtMs => Read().ExpiresAtMs;
+    public long ExpiresAtMs => ReadFields().ExpiresAtMs;
 
     /// <summary>The user whose quota the key counts against, or 0.</summary>
     public ulong OwnerId
@@ -27,7 +27,7 @@ internal readonly struct IdempotencyRecord
         get
         {
             var reader = CreateFieldReader();
-            Read(ref reader);
+            ReadFields(ref reader);
             return reader.ReadVarUInt64();
         }
     }
@@ -64,7 +64,7 @@ internal readonly struct IdempotencyRecord
 
         record = new IdempotencyRecord(bytes.ToArray());
         var reader = record.CreateFieldReader();
-        var (_, first, expiresAtMs) = Read(ref reader);
+        var (_, first, expiresAtMs) = ReadFields(ref reader);
         reader.ReadVarUInt64(); // The owner.
         return reader.IsFullyConsumed
             && IdempotencyKeyRules.IsValid(record.Key)
@@ -72,13 +72,13 @@ internal readonly struct IdempotencyRecord
             && expiresAtMs is >= 0 and <= CommandCodec.MaxTimeMs + IdempotencyKeyRules.MaxRetentionMs;
     }
 
-    public (RequestFingerprint Request, long First, long ExpiresAtMs) Read()
+    public (RequestFingerprint Request, long First, long ExpiresAtMs) ReadFields()
     {
         var reader = CreateFieldReader();
-        return Read(ref reader);
+        return ReadFields(ref reader);
     }
 
-    private static (RequestFingerprint Request, long First, long ExpiresAtMs) Read(ref ByteReader reader) =>
+    private static (RequestFingerprint Request, long First, long ExpiresAtMs) ReadFields(ref ByteReader reader) =>
         (new RequestFingerprint(reader.ReadVarUInt64()), (long)reader.ReadVarUInt64(), (long)reader.ReadVarUInt64());
 
     private ByteReader CreateFieldReader() => new(Bytes.AsSpan(KeyOffset + Bytes[KeyOffset - 1]));
@@ -113,7 +113,7 @@ internal readonly record struct RequestFingerprint(ulong PackedValue)
     public RequestFingerprint AsVoided => new(PackedValue | (1UL << VoidedShift));
 
     public bool IsValid =>
-        Count is >= 1 and <= SequenceRules.MaxCount
+        Count is >= 1 and <= SequenceRules.MaxIdsPerCommand
         && PackedValue >> VoidedShift <= 1
         && (int)((PackedValue >> DateShift) & FieldMask) <= PeriodRule.MaxDate.DayNumber;
 }

@@ -15,8 +15,8 @@ internal sealed class KeyExpiryQueue
     private const int MinChunkSize = 4; // Small, for the many sequences with few keys.
     private const int MaxChunkSize = 512; // Chunks double up to this: 4 KiB of references.
 
-    private Chunk _head = new(MinChunkSize);
-    private Chunk _tail;
+    private KeyQueueChunk _head = new(MinChunkSize);
+    private KeyQueueChunk _tail;
     private int _headIndex;
     private int _tailIndex;
 
@@ -48,7 +48,7 @@ internal sealed class KeyExpiryQueue
     {
         if (_tailIndex == _tail.Records.Length)
         {
-            _tail.Next = new Chunk(Math.Min(_tail.Records.Length * 2, MaxChunkSize));
+            _tail.Next = new KeyQueueChunk(Math.Min(_tail.Records.Length * 2, MaxChunkSize));
             _tail = _tail.Next;
             _tailIndex = 0;
         }
@@ -65,7 +65,7 @@ internal sealed class KeyExpiryQueue
         if (Count == 0)
         {
             // The old chunk still references its records, which no longer count against any quota.
-            _head = _tail = new Chunk(MinChunkSize);
+            _head = _tail = new KeyQueueChunk(MinChunkSize);
             _headIndex = _tailIndex = 0;
         }
 
@@ -73,10 +73,10 @@ internal sealed class KeyExpiryQueue
     }
 
     /// <summary>All records of now. The range may be read on another thread.</summary>
-    public CapturedRange Capture() => new(_head, _headIndex, Count);
+    public KeyQueueSnapshot CaptureSnapshot() => new(_head, _headIndex, Count);
 
     /// <summary>A part of a queue that does not change any more.</summary>
-    internal readonly struct CapturedRange(Chunk? head, int headIndex, int count)
+    internal readonly struct KeyQueueSnapshot(KeyQueueChunk? head, int headIndex, int count)
     {
         /// <summary>Writes the records in their order; the seed says whose keys they are.</summary>
         public void WriteTo(StateSnapshotWriter writer, ulong seed)
@@ -104,10 +104,10 @@ internal sealed class KeyExpiryQueue
         }
     }
 
-    internal sealed class Chunk(int size)
+    internal sealed class KeyQueueChunk(int size)
     {
         public IdempotencyRecord[] Records { get; } = new IdempotencyRecord[size];
 
-        public Chunk? Next { get; set; }
+        public KeyQueueChunk? Next { get; set; }
     }
 }

@@ -34,7 +34,7 @@ internal sealed class Session(SessionRow row)
 
     public bool TryFindResponse(ulong number, out StoredResponse response)
     {
-        var index = IndexOf(number);
+        var index = FindResponseIndex(number);
         var found = index < _responses.Count && _responses[index].RequestNumber == number;
         response = found ? _responses[index] : default;
         return found;
@@ -43,7 +43,7 @@ internal sealed class Session(SessionRow row)
     /// <summary>Keeps an answer, and gives its hash. The number must not have one.</summary>
     public ulong AddResponse(StoredResponse response)
     {
-        _responses.Insert(IndexOf(response.RequestNumber), response);
+        _responses.Insert(FindResponseIndex(response.RequestNumber), response);
         var hash = ContentHash.Compute(response.Bytes, Row.Id);
         ResponsesHashSum += hash;
         ResponseUsage = ResponseUsage.Plus(MemoryFootprint.ForResponse(response.Bytes.Length));
@@ -67,7 +67,7 @@ internal sealed class Session(SessionRow row)
         _responses.RemoveRange(0, count);
         ResponsesHashSum -= hashSum;
         ResponseUsage = ResponseUsage.Minus(usage);
-        TrimAfterBurst();
+        TrimExcessCapacity();
         return (usage, hashSum);
     }
 
@@ -75,7 +75,7 @@ internal sealed class Session(SessionRow row)
         CollectionsMarshal.AsSpan(_responses).CopyTo(destination);
 
     /// <summary>Gives memory back that only a burst of requests needed.</summary>
-    private void TrimAfterBurst()
+    private void TrimExcessCapacity()
     {
         const int minCapacity = 16;
         if (_responses.Capacity > minCapacity && _responses.Count < _responses.Capacity / 4)
@@ -85,7 +85,7 @@ internal sealed class Session(SessionRow row)
     }
 
     /// <summary>Where the number stands, or would stand. Most often it is the highest.</summary>
-    private int IndexOf(ulong number)
+    private int FindResponseIndex(ulong number)
     {
         if (_responses.Count == 0 || HighestRequestNumber < number)
         {
@@ -115,7 +115,7 @@ internal sealed class Session(SessionRow row)
 /// One session. It was last used at an ordered time in unix milliseconds, and its client awaits number 1 at first.
 /// </summary>
 /// <param name="OwnerId">The user who opened it, or 0. No other user can use or close it.</param>
-internal readonly record struct SessionRow(ulong Id, long LastUsedMs, ulong LowestPendingNumber, ulong OwnerId)
+internal readonly record struct SessionRow(ulong Id, long LastUsedMs, ulong LowestPendingRequestNumber, ulong OwnerId)
     : IStateRecord
 {
     public void WriteTo(ByteWriter writer)
@@ -123,7 +123,7 @@ internal readonly record struct SessionRow(ulong Id, long LastUsedMs, ulong Lowe
         writer.WriteByte((byte)RecordKind.Session);
         writer.WriteUInt64(Id);
         writer.WriteUInt64((ulong)LastUsedMs);
-        writer.WriteUInt64(LowestPendingNumber);
+        writer.WriteUInt64(LowestPendingRequestNumber);
         writer.WriteVarUInt64(OwnerId);
     }
 
@@ -135,7 +135,7 @@ internal readonly record struct SessionRow(ulong Id, long LastUsedMs, ulong Lowe
             reader.ReadUInt64(),
             reader.ReadVarUInt64()
         );
-        if (row.Id == 0 || row.LastUsedMs < 0 || row.LowestPendingNumber == 0)
+        if (row.Id == 0 || row.LastUsedMs < 0 || row.LowestPendingRequestNumber == 0)
         {
             reader.MarkFailed();
         }

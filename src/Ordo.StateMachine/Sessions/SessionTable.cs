@@ -44,29 +44,29 @@ public sealed class SessionTable : IStateFeature
         }
     }
 
-    CommandResult IStateFeature.Execute(in EncodedCommand command, CommandContext context)
+    CommandResult IStateFeature.ExecuteCommand(in EncodedCommand command, CommandContext context)
     {
         var fields = command.FieldReader;
         return SessionCommandReader.ReadSessionId(command.Kind, ref fields) is > 0 and var sessionId
-            ? Close(sessionId, context)
-            : Open(context);
+            ? CloseSession(sessionId, context)
+            : OpenSession(context);
     }
 
     /// <summary>Opens a session named by the position of its command.</summary>
-    private CommandResult Open(CommandContext context)
+    private CommandResult OpenSession(CommandContext context)
     {
         if (_quotas.CheckQuota(QuotaResource.Sessions, context.User, MemoryFootprint.Session) is { } quotaRejection)
         {
             return quotaRejection;
         }
 
-        Add(new SessionRow(context.Position, context.TimeMs, LowestPendingNumber: 1, context.OwnerId));
+        Add(new SessionRow(context.Position, context.TimeMs, LowestPendingRequestNumber: 1, context.OwnerId));
         return CommandResult.FromStatus(CommandStatus.Ok) with { SessionId = context.Position };
     }
 
-    private CommandResult Close(ulong id, CommandContext context)
+    private CommandResult CloseSession(ulong id, CommandContext context)
     {
-        if (!TryFindLive(id, context, out var session))
+        if (!TryFindLiveSession(id, context, out var session))
         {
             return CommandResult.FromStatus(CommandStatus.SessionNotFound);
         }
@@ -85,7 +85,7 @@ public sealed class SessionTable : IStateFeature
         out CommandResult result
     )
     {
-        if (!TryFindLive(request.SessionId, context, out var session))
+        if (!TryFindLiveSession(request.SessionId, context, out var session))
         {
             result = CommandResult.FromStatus(CommandStatus.SessionNotFound);
             return null;
@@ -156,15 +156,15 @@ public sealed class SessionTable : IStateFeature
         return false;
     }
 
-    void IStateFeature.Capture(ICollection<ISnapshotSection> sections)
+    void IStateFeature.CaptureSnapshot(ICollection<ISnapshotSection> sections)
     {
-        var rows = new SessionsSnapshotSection.Row[_byId.Count];
+        var rows = new SessionsSnapshotSection.SessionSnapshotEntry[_byId.Count];
         var responses = new StoredResponse[ResponseCount];
         int rowIndex = 0,
             responseIndex = 0;
         foreach (var session in _byLastUse)
         {
-            rows[rowIndex++] = new SessionsSnapshotSection.Row(session.Row, session.ResponseCount);
+            rows[rowIndex++] = new SessionsSnapshotSection.SessionSnapshotEntry(session.Row, session.ResponseCount);
             session.CopyResponses(responses.AsSpan(responseIndex));
             responseIndex += session.ResponseCount;
         }
@@ -172,7 +172,7 @@ public sealed class SessionTable : IStateFeature
         sections.Add(new SessionsSnapshotSection(rows, responses));
     }
 
-    bool? IStateFeature.TryLoad(
+    bool? IStateFeature.TryLoadSnapshotRecord(
         RecordKind kind,
         ref ByteReader fields,
         ReadOnlySpan<byte> record,
@@ -182,7 +182,9 @@ public sealed class SessionTable : IStateFeature
         switch (kind)
         {
             case RecordKind.Session:
-                return SessionRow.Read(ref fields) is var session && !fields.HasFailed && TryLoad(session, context);
+                return SessionRow.Read(ref fields) is var session
+                    && !fields.HasFailed
+                    && TryLoadSession(session, context);
             case RecordKind.StoredResponse:
                 fields.ReadBytes(fields.Remaining);
                 return TryLoadResponse(record);
@@ -192,7 +194,7 @@ public sealed class SessionTable : IStateFeature
     }
 
     /// <summary>Takes a session out of an image; false when it does not come in the order of last use.</summary>
-    private bool TryLoad(in SessionRow row, CommandContext context)
+    private bool TryLoadSession(in SessionRow row, CommandContext context)
     {
         var isValid =
             _byId.Count < _limits.MaxSessions
@@ -217,8 +219,8 @@ public sealed class SessionTable : IStateFeature
             _byLastUse.Last?.Value is not { } session
             || ResponseCount >= _limits.MaxStoredResponses
             || !StoredResponse.TryRead(bytes, out var response)
-            || response.RequestNumber < session.Row.LowestPendingNumber
-            || response.RequestNumber - session.Row.LowestPendingNumber >= SessionRequestId.WindowSize
+            || response.RequestNumber < session.Row.LowestPendingRequestNumber
+            || response.RequestNumber - session.Row.LowestPendingRequestNumber >= SessionRequestId.WindowSize
             || (session.ResponseCount > 0 && session.HighestRequestNumber >= response.RequestNumber)
         )
         {
@@ -256,7 +258,7 @@ public sealed class SessionTable : IStateFeature
 
     private static CommandStatus CheckRequestNumber(Session session, in SessionRequestId request)
     {
-        if (request.RequestNumber < session.Row.LowestPendingNumber)
+        if (request.RequestNumber < session.Row.LowestPendingRequestNumber)
         {
             return CommandStatus.ResponseDiscarded;
         }
@@ -265,7 +267,7 @@ public sealed class SessionTable : IStateFeature
     }
 
     /// <summary>Finds a session of the command's user. A session that has been idle too long ends now.</summary>
-    private bool TryFindLive(ulong id, CommandContext context, [NotNullWhen(true)] out Session? session)
+    private bool TryFindLiveSession(ulong id, CommandContext context, [NotNullWhen(true)] out Session? session)
     {
         if (!_byId.TryGetValue(id, out session) || session.Row.OwnerId != context.OwnerId)
         {
@@ -288,10 +290,10 @@ public sealed class SessionTable : IStateFeature
         var row = session.Row with
         {
             LastUsedMs = timeMs,
-            LowestPendingNumber = Math.Max(session.Row.LowestPendingNumber, lowestPendingNumber),
+            LowestPendingRequestNumber = Math.Max(session.Row.LowestPendingRequestNumber, lowestPendingNumber),
         };
         _contentHash.Replace(ref session.Row, row);
-        var (dropped, hashSum) = session.RemoveResponsesBelow(row.LowestPendingNumber);
+        var (dropped, hashSum) = session.RemoveResponsesBelow(row.LowestPendingRequestNumber);
         _contentHash.Remove(hashSum);
         _quotas.Refund(QuotaResource.Responses, row.OwnerId, dropped);
         if (session.LruNode is { Next: not null } node)

@@ -5,8 +5,10 @@ namespace Ordo.StateMachine;
 /// <summary>
 /// The sessions, the longest idle first, and their answers at one position. Rows are copies, answers are shared.
 /// </summary>
-internal sealed class SessionsSnapshotSection(SessionsSnapshotSection.Row[] rows, StoredResponse[] responses)
-    : ISnapshotSection
+internal sealed class SessionsSnapshotSection(
+    SessionsSnapshotSection.SessionSnapshotEntry[] rows,
+    StoredResponse[] responses
+) : ISnapshotSection
 {
     public RecordKind Kind => RecordKind.Session;
 
@@ -26,5 +28,5 @@ internal sealed class SessionsSnapshotSection(SessionsSnapshotSection.Row[] rows
         }
     }
 
-    internal readonly record struct Row(SessionRow Session, int ResponseCount);
+    internal readonly record struct SessionSnapshotEntry(SessionRow Session, int ResponseCount);
 }

@@ -13,7 +13,7 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
     private const int DefaultMinBlockBytes = 1024; // For the many topics with few messages; they grow with what is kept.
     private const int MaxBlockBytes = 128 * 1024; // A longer message has one for itself.
 
-    private readonly List<Block> _blocks = [];
+    private readonly List<RecordBlock> _blocks = [];
 
     /// <summary>The offset of the first message that is kept; one behind the last when there is none.</summary>
     public long FirstOffset { get; private set; } = 1;
@@ -38,7 +38,7 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
     /// <summary>
     /// Begins again at an offset, as an image or the end of all messages has it. There must be no message.
     /// </summary>
-    public void StartAt(long offset)
+    public void SetFirstOffset(long offset)
     {
         Debug.Assert(Count == 0, "No message is lost.");
         FirstOffset = offset;
@@ -48,13 +48,13 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
     {
         if (_blocks.Count == 0 || !_blocks[^1].HasCapacity(record.Length))
         {
-            if (_blocks.Count > 0 && _blocks[^1].UnusedBytes > _blocks[^1].Size / 8)
+            if (_blocks.Count > 0 && _blocks[^1].UnusedBytes > _blocks[^1].CapacityBytes / 8)
             {
-                _blocks[^1] = _blocks[^1].CopyFrom(FirstOffset);
+                _blocks[^1] = _blocks[^1].CloneFromOffset(FirstOffset);
             }
 
             var size = (int)Math.Clamp(Bytes, minBlockBytes, MaxBlockBytes); // So blocks take no more than twice what is kept.
-            _blocks.Add(new Block(NextOffset, Math.Max(size, record.Length)));
+            _blocks.Add(new RecordBlock(NextOffset, Math.Max(size, record.Length)));
         }
 
         _blocks[^1].Add(record);
@@ -74,14 +74,14 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
         }
 
         // Quotas count only the remaining records, so a log that has shrunk must not keep a large block alive.
-        if (_blocks.Count > 0 && _blocks[0].Size > 2 * Math.Max(Bytes, minBlockBytes))
+        if (_blocks.Count > 0 && _blocks[0].CapacityBytes > 2 * Math.Max(Bytes, minBlockBytes))
         {
-            _blocks[0] = _blocks[0].CopyFrom(FirstOffset);
+            _blocks[0] = _blocks[0].CloneFromOffset(FirstOffset);
         }
     }
 
     /// <summary>All messages of now. They may be read on another thread.</summary>
-    public CapturedRange Capture() => new([.. _blocks], FirstOffset, NextOffset);
+    public RecordLogSnapshot CaptureSnapshot() => new([.. _blocks], FirstOffset, NextOffset);
 
     private int FindBlockIndex(long offset)
     {
@@ -97,7 +97,7 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
     }
 
     /// <summary>A part of the log that does not change any more.</summary>
-    internal readonly struct CapturedRange(Block[] blocks, long first, long next)
+    internal readonly struct RecordLogSnapshot(RecordBlock[] blocks, long first, long next)
     {
         public void WriteTo(StateSnapshotWriter writer, ulong seed)
         {
@@ -115,7 +115,7 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
         }
     }
 
-    internal sealed class Block(long first, int size)
+    internal sealed class RecordBlock(long first, int size)
     {
         private readonly byte[] _bytes = GC.AllocateUninitializedArray<byte>(size);
         private int[] _recordEnds = new int[4];
@@ -125,7 +125,7 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
 
         public long NextOffset => first + _count;
 
-        public int Size => _bytes.Length;
+        public int CapacityBytes => _bytes.Length;
 
         public int UnusedBytes => _bytes.Length - GetEndOffset(_count);
 
@@ -133,10 +133,10 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
 
         /// <summary>Returns a block without unused space that holds the records from an offset on.</summary>
         /// <remarks>This block does not change, because snapshots and readers may still use it.</remarks>
-        public Block CopyFrom(long offset)
+        public RecordBlock CloneFromOffset(long offset)
         {
             var from = Math.Max(offset, first);
-            var copy = new Block(from, GetEndOffset(_count) - GetEndOffset((int)(from - first)));
+            var copy = new RecordBlock(from, GetEndOffset(_count) - GetEndOffset((int)(from - first)));
             for (var next = from; next < NextOffset; next++)
             {
                 copy.Add(GetRecord(next).Span);

@@ -17,27 +17,27 @@ public sealed class StateSnapshot
     /// </summary>
     public const int ChunkBytes = 64 * 1024;
 
-    private readonly ApplyProgressRow _progress;
-    private readonly OriginRow[] _origins;
+    private readonly ApplyProgressRow _applyProgress;
+    private readonly LastAppliedCommandRow[] _lastAppliedCommands;
     private readonly List<ISnapshotSection> _sections;
 
     internal StateSnapshot(
         StateHash hash,
         ApplyProgressRow progress,
-        OriginRow[] origins,
+        LastAppliedCommandRow[] origins,
         List<ISnapshotSection> sections
     )
     {
         Hash = hash;
-        _progress = progress;
-        _origins = origins;
+        _applyProgress = progress;
+        _lastAppliedCommands = origins;
         _sections = sections;
         sections.Sort(static (x, y) => x.Kind.CompareTo(y.Kind));
     }
 
-    public ulong Position => _progress.Position;
+    public ulong Position => _applyProgress.Position;
 
-    public long TimeMs => _progress.TimeMs;
+    public long TimeMs => _applyProgress.TimeMs;
 
     public StateHash Hash { get; }
 
@@ -68,8 +68,8 @@ public sealed class StateSnapshot
 
     private void WriteRecords(StateSnapshotWriter writer)
     {
-        writer.WriteRecord(_progress);
-        foreach (ref readonly var origin in _origins.AsSpan())
+        writer.WriteRecord(_applyProgress);
+        foreach (ref readonly var origin in _lastAppliedCommands.AsSpan())
         {
             writer.WriteRecord(origin);
         }

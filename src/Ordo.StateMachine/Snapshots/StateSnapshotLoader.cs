@@ -10,13 +10,13 @@ namespace Ordo.StateMachine;
 public sealed class StateSnapshotLoader
 {
     /// <summary>The longest record: what one command can bring, and some fields around it.</summary>
-    private const int MaxRecordBytes = CommandCodec.MaxBytes + 1024;
+    private const int MaxRecordBytes = CommandCodec.MaxCommandBytes + 1024;
 
     private readonly OrdoState _state;
-    private readonly ByteWriter _pending = new(1024);
+    private readonly ByteWriter _partialRecord = new(1024);
     private ulong _recordCount;
-    private RecordKind _lastKind;
-    private byte _version;
+    private RecordKind _lastRecordKind;
+    private byte _formatVersion;
 
     public StateSnapshotLoader()
         : this(StateLimits.Default) { }
@@ -26,36 +26,36 @@ public sealed class StateSnapshotLoader
     /// <summary>
     /// Takes the next bytes of the image. After a <see cref="StateCorruptException"/> the loader is of no more use.
     /// </summary>
-    public void Append(ReadOnlySpan<byte> chunk)
+    public void AppendChunk(ReadOnlySpan<byte> chunk)
     {
-        if (_version == 0 && chunk.Length > 0)
+        if (_formatVersion == 0 && chunk.Length > 0)
         {
             ReadVersion(chunk[0]);
             chunk = chunk[1..];
         }
 
         // The record that was cut off gets what it lacks, and no more: the others are read where they are.
-        while (_pending.Length > 0 && chunk.Length > 0)
+        while (_partialRecord.Length > 0 && chunk.Length > 0)
         {
             var missingBytes =
-                TryReadFrame(_pending.WrittenSpan, out var start, out var length) || length == 0
+                TryReadFrame(_partialRecord.WrittenSpan, out var start, out var length) || length == 0
                     ? 1
-                    : start + length - _pending.Length;
+                    : start + length - _partialRecord.Length;
             var count = Math.Min(missingBytes, chunk.Length);
-            _pending.WriteBytes(chunk[..count]);
+            _partialRecord.WriteBytes(chunk[..count]);
             chunk = chunk[count..];
-            if (ReadRecords(_pending.WrittenSpan) > 0)
+            if (ReadRecords(_partialRecord.WrittenSpan) > 0)
             {
-                _pending.Clear();
+                _partialRecord.Clear();
             }
         }
 
-        _pending.WriteBytes(chunk[ReadRecords(chunk)..]);
+        _partialRecord.WriteBytes(chunk[ReadRecords(chunk)..]);
     }
 
     /// <summary>The state, once all bytes are fed.</summary>
     public OrdoState Finish() =>
-        _lastKind == RecordKind.End && _pending.Length == 0
+        _lastRecordKind == RecordKind.End && _partialRecord.Length == 0
             ? _state
             : throw CreateCorruptException("it ends too early or goes on behind its end");
 
@@ -68,7 +68,7 @@ public sealed class StateSnapshotLoader
             );
         }
 
-        _version = version;
+        _formatVersion = version;
     }
 
     /// <summary>Reads the complete records at the head of the bytes and says how many bytes they take.</summary>
@@ -108,22 +108,25 @@ public sealed class StateSnapshotLoader
         var kind = (RecordKind)reader.ReadByte();
         if (!IsValidNextKind(kind))
         {
-            throw CreateCorruptException($"a record of kind {(byte)kind} follows one of kind {(byte)_lastKind}");
+            throw CreateCorruptException($"a record of kind {(byte)kind} follows one of kind {(byte)_lastRecordKind}");
         }
 
-        var accepted = kind == RecordKind.End ? IsValidEndRecord(ref reader) : _state.TryLoad(kind, ref reader, record);
+        var accepted =
+            kind == RecordKind.End
+                ? IsValidEndRecord(ref reader)
+                : _state.TryLoadSnapshotRecord(kind, ref reader, record);
         if (!accepted || !reader.IsFullyConsumed)
         {
             throw CreateCorruptException($"the fields of a record of kind {(byte)kind} do not fit");
         }
 
-        _lastKind = kind;
+        _lastRecordKind = kind;
         _recordCount++;
     }
 
     /// <summary>Kinds rise; only what belongs to a sequence, a session or a topic alternates with its owner.</summary>
     private bool IsValidNextKind(RecordKind kind) =>
-        (_lastKind, kind) switch
+        (_lastRecordKind, kind) switch
         {
             (RecordKind.End, _) => false,
             (RecordKind.None, _) => kind == RecordKind.ApplyProgress,
@@ -133,7 +136,7 @@ public sealed class StateSnapshotLoader
             (> RecordKind.Topic and < RecordKind.ClusterConfiguration, RecordKind.Topic) => true,
             (RecordKind.CheckpointSeal, RecordKind.CheckpointPart) => true,
             (RecordKind.IssuedNumber, RecordKind.Period) => true,
-            _ => kind >= _lastKind,
+            _ => kind >= _lastRecordKind,
         };
 
     private bool IsValidEndRecord(ref ByteReader reader) =>

@@ -8,22 +8,22 @@ namespace Ordo.StateMachine;
 /// </summary>
 internal sealed class StateSnapshotWriter(Action<ReadOnlySpan<byte>>? sink)
 {
-    private readonly ByteWriter _chunk = new(StateSnapshot.ChunkBytes + 1024);
-    private readonly ByteWriter _record = new();
+    private readonly ByteWriter _chunkBuffer = new(StateSnapshot.ChunkBytes + 1024);
+    private readonly ByteWriter _recordBuffer = new();
 
     public ulong HashSum { get; private set; }
 
     public ulong RecordCount { get; private set; }
 
     /// <summary>Writes one byte outside of any record.</summary>
-    public void WriteRawByte(byte value) => _chunk.WriteByte(value);
+    public void WriteRawByte(byte value) => _chunkBuffer.WriteByte(value);
 
     public void WriteRecord<TRecord>(in TRecord record)
         where TRecord : struct, IStateRecord
     {
-        _record.Clear();
-        record.WriteTo(_record);
-        WriteRecord(_record.WrittenSpan, seed: 0);
+        _recordBuffer.Clear();
+        record.WriteTo(_recordBuffer);
+        WriteRecord(_recordBuffer.WrittenSpan, seed: 0);
     }
 
     public void WriteRecord(ReadOnlySpan<byte> bytes, ulong seed)
@@ -36,11 +36,11 @@ internal sealed class StateSnapshotWriter(Action<ReadOnlySpan<byte>>? sink)
     /// <summary>Writes the closing record, which is not part of the content, and hands out the rest.</summary>
     public void Complete()
     {
-        _record.Clear();
-        _record.WriteByte((byte)RecordKind.End);
-        _record.WriteUInt64(RecordCount);
-        _record.WriteUInt64(HashSum);
-        WriteFrame(_record.WrittenSpan);
+        _recordBuffer.Clear();
+        _recordBuffer.WriteByte((byte)RecordKind.End);
+        _recordBuffer.WriteUInt64(RecordCount);
+        _recordBuffer.WriteUInt64(HashSum);
+        WriteFrame(_recordBuffer.WrittenSpan);
         Flush();
     }
 
@@ -51,8 +51,8 @@ internal sealed class StateSnapshotWriter(Action<ReadOnlySpan<byte>>? sink)
             return;
         }
 
-        _chunk.WriteLengthPrefixedBytes(bytes);
-        if (_chunk.Length >= StateSnapshot.ChunkBytes)
+        _chunkBuffer.WriteLengthPrefixedBytes(bytes);
+        if (_chunkBuffer.Length >= StateSnapshot.ChunkBytes)
         {
             Flush();
         }
@@ -60,7 +60,7 @@ internal sealed class StateSnapshotWriter(Action<ReadOnlySpan<byte>>? sink)
 
     private void Flush()
     {
-        sink?.Invoke(_chunk.WrittenSpan);
-        _chunk.Clear();
+        sink?.Invoke(_chunkBuffer.WrittenSpan);
+        _chunkBuffer.Clear();
     }
 }

@@ -19,23 +19,23 @@ public interface IDisk
     IReadOnlyList<string> ListFiles();
 
     /// <summary>Creates an empty file that does not exist yet and opens it for reading and writing.</summary>
-    IDiskFile Create(string name);
+    IDiskFile CreateFile(string name);
 
     /// <summary>Opens an existing file. A missing one is a <see cref="FileNotFoundException"/>.</summary>
-    IDiskFile Open(string name, FileAccess access = FileAccess.ReadWrite);
+    IDiskFile OpenFile(string name, FileAccess access = FileAccess.ReadWrite);
 
     /// <summary>
     /// Renames a file in one step, replacing the target if any. Durable with the next <see cref="FlushDirectory"/>.
     /// </summary>
-    void Rename(string from, string to);
+    void RenameFile(string from, string to);
 
     /// <summary>Removes a name. Open handles stay usable. Durable with the next <see cref="FlushDirectory"/>.</summary>
-    void Delete(string name);
+    void DeleteFile(string name);
 
     /// <summary>
     /// Moves a file into a folder, made when missing, whose files nobody lists. Durable with the next flush.
     /// </summary>
-    void Quarantine(string name, string folder);
+    void QuarantineFile(string name, string folder);
 
     /// <summary>Makes all creations, renames and deletions durable.</summary>
     void FlushDirectory();
@@ -43,7 +43,7 @@ public interface IDisk
     /// <summary>
     /// Locks a file, made when missing, until the returned object or the process ends. Null: somebody else has it.
     /// </summary>
-    IDisposable? TryLock(string name);
+    IDisposable? TryLockFile(string name);
 }
 
 /// <summary>One open file. Reads and writes name their offset, so that there is no position to share.</summary>

@@ -13,9 +13,9 @@ internal static partial class Libc
     public const int OpenReadOnlyCloseOnExec = 0x80000; // Without O_DIRECTORY, whose value differs by processor.
     public const int OpenCreate = 0x40;
 
-    public const int WouldBlock = 11; // EWOULDBLOCK: somebody else holds the lock.
-    public const int NoSpace = 28; // ENOSPC
-    public const int QuotaExceeded = 122; // EDQUOT: no space left in the user's quota.
+    public const int ErrnoWouldBlock = 11; // EWOULDBLOCK: somebody else holds the lock.
+    public const int ErrnoNoSpace = 28; // ENOSPC
+    public const int ErrnoQuotaExceeded = 122; // EDQUOT: no space left in the user's quota.
 
     public const int FadviseDontNeed = 4; // POSIX_FADV_DONTNEED
 
@@ -48,7 +48,7 @@ internal static partial class Libc
     public static IOException CreateExceptionFromErrno(string operation, string file)
     {
         var error = Marshal.GetLastPInvokeError();
-        return error is NoSpace or QuotaExceeded
+        return error is ErrnoNoSpace or ErrnoQuotaExceeded
             ? new DiskFullException(file)
             : new IOException($"{operation} failed for '{file}': {Marshal.GetPInvokeErrorMessage(error)}.", error);
     }

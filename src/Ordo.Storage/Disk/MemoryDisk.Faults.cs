@@ -40,7 +40,7 @@ public sealed partial class MemoryDisk
     /// <summary>Turns bits of one byte over, as a bad medium does.</summary>
     public void FlipBits(string name, long offset, byte mask)
     {
-        lock (_gate)
+        lock (_lock)
         {
             GetFile(name).FlipBits(offset, mask);
         }
@@ -49,7 +49,7 @@ public sealed partial class MemoryDisk
     /// <summary>Replaces a file durably, as somebody with an editor does.</summary>
     public void SetFileContent(string name, ReadOnlySpan<byte> content)
     {
-        lock (_gate)
+        lock (_lock)
         {
             var file = new MemoryFile();
             file.Write(0, content);
@@ -64,7 +64,7 @@ public sealed partial class MemoryDisk
     /// </summary>
     public MemoryDisk Copy()
     {
-        lock (_gate)
+        lock (_lock)
         {
             var copy = new MemoryDisk(CapacityBytes);
             foreach (var name in _files.Keys)
@@ -96,7 +96,7 @@ public sealed partial class MemoryDisk
 
     private bool ShouldFailFlush() => _flushesUntilFailure >= 0 && _flushesUntilFailure-- == 0;
 
-    private void Write(MemoryFile file, string name, long offset, ReadOnlySpan<byte> bytes)
+    private void WriteFile(MemoryFile file, string name, long offset, ReadOnlySpan<byte> bytes)
     {
         CountOperationOrFail();
         if (_writesUntilFailure >= 0 && _writesUntilFailure-- == 0)
@@ -116,7 +116,7 @@ public sealed partial class MemoryDisk
         file.Write(offset, bytes);
     }
 
-    private void Flush(MemoryFile file, string name)
+    private void FlushFile(MemoryFile file, string name)
     {
         CountOperationOrFail();
         if (ShouldFailFlush())

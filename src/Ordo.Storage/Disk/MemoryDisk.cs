@@ -8,12 +8,12 @@ namespace Ordo.Storage;
 /// is kept or undone on its own.</remarks>
 public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDisk
 {
-    private readonly Lock _gate = new();
-    private readonly List<NameChange> _unflushedNameChanges = [];
+    private readonly Lock _lock = new();
+    private readonly List<DirectoryEntryChange> _unflushedDirectoryChanges = [];
     private readonly HashSet<string> _lockedFiles = new(StringComparer.Ordinal);
     private SortedDictionary<string, MemoryFile> _files = new(StringComparer.Ordinal);
     private SortedDictionary<string, MemoryFile> _durableFiles = new(StringComparer.Ordinal);
-    private int _incarnation;
+    private int _processIncarnation;
 
     /// <summary>
     /// The size of the disk in bytes. It may be set below what is in use: then nothing grows until enough is deleted.
@@ -24,7 +24,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     {
         get
         {
-            lock (_gate)
+            lock (_lock)
             {
                 return Math.Max(0, CapacityBytes - UsedBytes);
             }
@@ -38,15 +38,15 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
 
     public IReadOnlyList<string> ListFiles()
     {
-        lock (_gate)
+        lock (_lock)
         {
             return [.. _files.Keys.Where(name => !name.Contains('/', StringComparison.Ordinal))];
         }
     }
 
-    public IDiskFile Create(string name)
+    public IDiskFile CreateFile(string name)
     {
-        lock (_gate)
+        lock (_lock)
         {
             CountOperationOrFail();
             if (_files.ContainsKey(name))
@@ -55,45 +55,45 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
             }
 
             var file = new MemoryFile();
-            ApplyNameChange(new NameChange(name, file));
-            return new FileHandle(this, file, name, _incarnation);
+            ApplyDirectoryChange(new DirectoryEntryChange(name, file));
+            return new FileHandle(this, file, name, _processIncarnation);
         }
     }
 
-    public IDiskFile Open(string name, FileAccess access = FileAccess.ReadWrite)
+    public IDiskFile OpenFile(string name, FileAccess access = FileAccess.ReadWrite)
     {
-        lock (_gate)
+        lock (_lock)
         {
-            return new FileHandle(this, GetFile(name), name, _incarnation);
+            return new FileHandle(this, GetFile(name), name, _processIncarnation);
         }
     }
 
-    public void Rename(string from, string to)
+    public void RenameFile(string from, string to)
     {
-        lock (_gate)
+        lock (_lock)
         {
             CountOperationOrFail();
-            ApplyNameChange(new NameChange(to, GetFile(from)));
+            ApplyDirectoryChange(new DirectoryEntryChange(to, GetFile(from)));
         }
     }
 
-    public void Delete(string name)
+    public void DeleteFile(string name)
     {
-        lock (_gate)
+        lock (_lock)
         {
             CountOperationOrFail();
             if (_files.TryGetValue(name, out var file))
             {
-                ApplyNameChange(new NameChange(null, file));
+                ApplyDirectoryChange(new DirectoryEntryChange(null, file));
             }
         }
     }
 
-    public void Quarantine(string name, string folder) => Rename(name, $"{folder}/{name}");
+    public void QuarantineFile(string name, string folder) => RenameFile(name, $"{folder}/{name}");
 
     public void FlushDirectory()
     {
-        lock (_gate)
+        lock (_lock)
         {
             CountOperationOrFail();
             if (ShouldFailFlush())
@@ -101,16 +101,16 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
                 throw new IOException("Injected: the flush of the directory fails.");
             }
 
-            _unflushedNameChanges.ForEach(change => change.ApplyTo(_durableFiles));
-            _unflushedNameChanges.Clear();
+            _unflushedDirectoryChanges.ForEach(change => change.ApplyTo(_durableFiles));
+            _unflushedDirectoryChanges.Clear();
         }
     }
 
-    public IDisposable? TryLock(string name)
+    public IDisposable? TryLockFile(string name)
     {
-        lock (_gate)
+        lock (_lock)
         {
-            return _lockedFiles.Add(name) ? new FileLock(this, name, _incarnation) : null;
+            return _lockedFiles.Add(name) ? new FileLock(this, name, _processIncarnation) : null;
         }
     }
 
@@ -119,9 +119,9 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     /// </summary>
     public void SimulateProcessKill()
     {
-        lock (_gate)
+        lock (_lock)
         {
-            _incarnation++;
+            _processIncarnation++;
             _lockedFiles.Clear();
             ClearFaults();
         }
@@ -133,10 +133,10 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     public void SimulatePowerLoss(SeededRandom random)
     {
         ArgumentNullException.ThrowIfNull(random);
-        lock (_gate)
+        lock (_lock)
         {
             SimulateProcessKill();
-            foreach (var change in _unflushedNameChanges)
+            foreach (var change in _unflushedDirectoryChanges)
             {
                 if (random.NextBool(0.5))
                 {
@@ -144,7 +144,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
                 }
             }
 
-            _unflushedNameChanges.Clear();
+            _unflushedDirectoryChanges.Clear();
             _files = new SortedDictionary<string, MemoryFile>(_durableFiles, StringComparer.Ordinal);
             foreach (var file in _files.Values)
             {
@@ -155,7 +155,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
 
     public byte[] ReadAllBytes(string name)
     {
-        lock (_gate)
+        lock (_lock)
         {
             return GetFile(name).VisibleContent.ToArray();
         }
@@ -166,14 +166,14 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
             ? file
             : throw new FileNotFoundException($"'{name}' does not exist.", name);
 
-    private void ApplyNameChange(NameChange change)
+    private void ApplyDirectoryChange(DirectoryEntryChange change)
     {
         change.ApplyTo(_files);
-        _unflushedNameChanges.Add(change);
+        _unflushedDirectoryChanges.Add(change);
     }
 
     /// <summary>A file gets a name, its first or another, or loses it.</summary>
-    private readonly record struct NameChange(string? NewName, MemoryFile File)
+    private readonly record struct DirectoryEntryChange(string? NewName, MemoryFile File)
     {
         /// <summary>A file has one name at most, also when an earlier change to it was undone by a crash.</summary>
         public void ApplyTo(SortedDictionary<string, MemoryFile> names)
@@ -195,9 +195,9 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     {
         public void Dispose()
         {
-            lock (disk._gate)
+            lock (disk._lock)
             {
-                if (incarnation == disk._incarnation)
+                if (incarnation == disk._processIncarnation)
                 {
                     disk._lockedFiles.Remove(name);
                 }
@@ -211,7 +211,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
         {
             get
             {
-                lock (disk._gate)
+                lock (disk._lock)
                 {
                     ThrowIfProcessEnded();
                     return file.VisibleContent.Length;
@@ -221,7 +221,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
 
         public int Read(long offset, Span<byte> buffer)
         {
-            lock (disk._gate)
+            lock (disk._lock)
             {
                 ThrowIfProcessEnded();
                 return file.VisibleContent.Read(offset, buffer);
@@ -230,25 +230,25 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
 
         public void Write(long offset, ReadOnlySpan<byte> bytes)
         {
-            lock (disk._gate)
+            lock (disk._lock)
             {
                 ThrowIfProcessEnded();
-                disk.Write(file, name, offset, bytes);
+                disk.WriteFile(file, name, offset, bytes);
             }
         }
 
         public void Flush()
         {
-            lock (disk._gate)
+            lock (disk._lock)
             {
                 ThrowIfProcessEnded();
-                disk.Flush(file, name);
+                disk.FlushFile(file, name);
             }
         }
 
         public void SetLength(long length)
         {
-            lock (disk._gate)
+            lock (disk._lock)
             {
                 ThrowIfProcessEnded();
                 disk.CountOperationOrFail();
@@ -262,7 +262,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
 
         private void ThrowIfProcessEnded()
         {
-            if (incarnation != disk._incarnation)
+            if (incarnation != disk._processIncarnation)
             {
                 throw new IOException($"The process that had '{name}' open has ended.");
             }

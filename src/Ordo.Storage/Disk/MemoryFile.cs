@@ -37,7 +37,7 @@ internal sealed class MemoryFile
     {
         foreach (var change in _unflushedChanges)
         {
-            Persist(change, 0, change.Length);
+            PersistChange(change, 0, change.Length);
         }
 
         _unflushedChanges.Clear();
@@ -90,7 +90,7 @@ internal sealed class MemoryFile
                 case 0:
                     break;
                 case 1:
-                    Persist(change, 0, change.Length);
+                    PersistChange(change, 0, change.Length);
                     break;
                 default:
                     ApplyTornWrite(change, random);
@@ -107,14 +107,14 @@ internal sealed class MemoryFile
             var end = Math.Min(change.Length, start + toNextSector);
             if (random.NextBool(0.5))
             {
-                Persist(change, start, end);
+                PersistChange(change, start, end);
             }
 
             start = end;
         }
     }
 
-    private void Persist(PendingChange change, int start, int end)
+    private void PersistChange(PendingChange change, int start, int end)
     {
         if (change.Length == PendingChange.ResizeMarker)
         {

@@ -4,8 +4,8 @@ namespace Ordo.Storage;
 /// <remarks>On Windows they inherit the access control list of their parent directory.</remarks>
 public static class OwnerOnlyFiles
 {
-    private const UnixFileMode ReadWrite = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-    private const UnixFileMode OwnerBits = ReadWrite | UnixFileMode.UserExecute;
+    private const UnixFileMode OwnerReadWriteMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+    private const UnixFileMode OwnerBits = OwnerReadWriteMode | UnixFileMode.UserExecute;
 
     /// <summary>The files of a data directory that docs/FORMATS.md describes.</summary>
     private static readonly string[] DataFilePatterns =
@@ -35,14 +35,14 @@ public static class OwnerOnlyFiles
         }
 
         // Setting the mode only afterward would let another user open the file first.
-        options.UnixCreateMode = ReadWrite;
+        options.UnixCreateMode = OwnerReadWriteMode;
         var existed = overwrite && File.Exists(path);
         var file = new FileStream(path, options);
         try
         {
             if (existed)
             {
-                File.SetUnixFileMode(file.SafeFileHandle, ReadWrite);
+                File.SetUnixFileMode(file.SafeFileHandle, OwnerReadWriteMode);
             }
 
             return file;

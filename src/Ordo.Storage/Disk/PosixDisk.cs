@@ -40,17 +40,17 @@ public sealed class PosixDisk : IDisk
     }
 
     /// <summary>Creates a file that only its owner can read and write. On Windows it inherits its ACL.</summary>
-    public IDiskFile Create(string name)
+    public IDiskFile CreateFile(string name)
     {
         // File.OpenHandle cannot set the mode of a new file.
         WrapAccessDenied(GetPath(name), static path => OwnerOnlyFiles.CreateFile(path)).Dispose();
-        return Open(name);
+        return OpenFile(name);
     }
 
-    public IDiskFile Open(string name, FileAccess access = FileAccess.ReadWrite) =>
+    public IDiskFile OpenFile(string name, FileAccess access = FileAccess.ReadWrite) =>
         new PosixFile(OpenHandle(name, FileMode.Open, access), name);
 
-    public void Rename(string from, string to)
+    public void RenameFile(string from, string to)
     {
         var target = GetPath(to);
         WrapAccessDenied(GetPath(from), path =>
@@ -60,13 +60,13 @@ public sealed class PosixDisk : IDisk
         });
     }
 
-    public void Delete(string name) => WrapAccessDenied(GetPath(name), path =>
+    public void DeleteFile(string name) => WrapAccessDenied(GetPath(name), path =>
         {
             File.Delete(path);
             return true;
         });
 
-    public void Quarantine(string name, string folder)
+    public void QuarantineFile(string name, string folder)
     {
         var target = Path.Combine(_directory, folder);
         CreateDirectoryDurably(target, ownerOnly: true);
@@ -80,7 +80,7 @@ public sealed class PosixDisk : IDisk
 
     public void FlushDirectory() => FlushDirectory(_directory);
 
-    public IDisposable? TryLock(string name)
+    public IDisposable? TryLockFile(string name)
     {
         if (OperatingSystem.IsLinux())
         {
@@ -157,7 +157,7 @@ public sealed class PosixDisk : IDisk
 
         var failure = Libc.CreateExceptionFromErrno("Locking", name);
         handle.Dispose();
-        return failure.HResult == Libc.WouldBlock ? null : throw failure;
+        return failure.HResult == Libc.ErrnoWouldBlock ? null : throw failure;
     }
 
     private SafeFileHandle OpenHandle(string name, FileMode mode, FileAccess access, FileShare share = ShareAll) =>

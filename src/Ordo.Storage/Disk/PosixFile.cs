@@ -5,7 +5,7 @@ namespace Ordo.Storage;
 /// <summary>One open file of a <see cref="PosixDisk"/>.</summary>
 internal sealed class PosixFile(SafeFileHandle handle, string name) : IDiskFile
 {
-    private const int WindowsDiskFull = unchecked((int)0x80070070);
+    private const int WindowsDiskFullHResult = unchecked((int)0x80070070);
 
     public long Length => RandomAccess.GetLength(handle);
 
@@ -73,5 +73,5 @@ internal sealed class PosixFile(SafeFileHandle handle, string name) : IDiskFile
     public void Dispose() => handle.Dispose();
 
     private static bool IsDiskFull(IOException failure) =>
-        failure.HResult is Libc.NoSpace or Libc.QuotaExceeded or WindowsDiskFull;
+        failure.HResult is Libc.ErrnoNoSpace or Libc.ErrnoQuotaExceeded or WindowsDiskFullHResult;
 }

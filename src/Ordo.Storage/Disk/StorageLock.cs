@@ -16,7 +16,7 @@ public sealed class StorageLock : IDisposable
     public static StorageLock Acquire(IDisk disk)
     {
         ArgumentNullException.ThrowIfNull(disk);
-        return disk.TryLock(FileName) is { } handle
+        return disk.TryLockFile(FileName) is { } handle
             ? new StorageLock(handle)
             : throw new DirectoryLockedException(disk.ToString() ?? FileName);
     }

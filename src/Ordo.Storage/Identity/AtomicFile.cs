@@ -25,14 +25,14 @@ public static class AtomicFile
         BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(FilePrefix.Size + 4), ComputeChecksum(bytes));
 
         var temporary = TemporaryFile.GetName(name);
-        disk.Delete(temporary);
-        using (var file = disk.Create(temporary))
+        disk.DeleteFile(temporary);
+        using (var file = disk.CreateFile(temporary))
         {
             file.Write(0, bytes);
             file.Flush();
         }
 
-        disk.Rename(temporary, name);
+        disk.RenameFile(temporary, name);
         disk.FlushDirectory();
     }
 
@@ -45,7 +45,7 @@ public static class AtomicFile
             return null;
         }
 
-        using var file = disk.Open(name, FileAccess.Read);
+        using var file = disk.OpenFile(name, FileAccess.Read);
         var bytes = new byte[Math.Min(file.Length, HeaderSize + MaxBytes)];
         var read = file.Read(0, bytes);
         if (!FilePrefix.AtomicFile.IsValid(bytes.AsSpan(0, read), name))

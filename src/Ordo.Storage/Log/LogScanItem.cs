@@ -4,19 +4,19 @@ namespace Ordo.Storage;
 public abstract record LogScanItem(string FileName, long Offset);
 
 /// <summary>A segment starts.</summary>
-public sealed record SegmentItem(
+public sealed record ScannedSegment(
     string FileName,
     StorageIdentity Identity,
-    ulong Generation,
+    ulong SegmentGeneration,
     ulong FirstRecordNumber,
     long SegmentBytes
 ) : LogScanItem(FileName, 0);
 
 /// <summary>A whole record.</summary>
-public sealed record RecordItem(
+public sealed record ScannedRecord(
     string FileName,
     long Offset,
-    ulong Generation,
+    ulong SegmentGeneration,
     ulong RecordNumber,
     ulong LastFlushedRecordNumber,
     ReadOnlyMemory<byte> Payload

@@ -26,7 +26,7 @@ internal sealed class LogScanner
     public IReadOnlyList<Segment> Segments => _segments;
 
     /// <summary>The bytes of the segment that was read last.</summary>
-    public ReadOnlySpan<byte> LastSegmentBytes => _segmentBuffer.AsSpan(0, (int)_segments[^1].Header.SegmentBytes);
+    public ReadOnlySpan<byte> LastSegmentContent => _segmentBuffer.AsSpan(0, (int)_segments[^1].Header.SegmentBytes);
 
     /// <summary>Walks through all segments with sound headers, up to a <see cref="CorruptLogException"/>.</summary>
     public IEnumerable<LogScanItem> Scan()
@@ -35,7 +35,7 @@ internal sealed class LogScanner
         for (var i = 0; i < _segments.Count; i++)
         {
             var (file, header) = _segments[i];
-            yield return new SegmentItem(
+            yield return new ScannedSegment(
                 file,
                 header.Identity,
                 header.Generation,
@@ -47,7 +47,7 @@ internal sealed class LogScanner
             while (TryReadRecord(header, offset, number, out var record))
             {
                 var payload = _segmentBuffer.AsMemory(offset + RecordHeader.Size, record.PayloadBytes);
-                yield return new RecordItem(
+                yield return new ScannedRecord(
                     file,
                     offset,
                     header.Generation,
@@ -85,7 +85,7 @@ internal sealed class LogScanner
         {
             throw new CorruptLogException(
                 next.FileName,
-                SegmentHeader.FirstRecordOffset,
+                SegmentHeader.FirstRecordNumberOffset,
                 $"it starts with record {next.Header.FirstRecordNumber}, record {number} should come next"
             );
         }
@@ -93,7 +93,7 @@ internal sealed class LogScanner
 
     private LogEndItem VerifyTail(Segment segment, int offset, ulong number)
     {
-        var bytes = LastSegmentBytes;
+        var bytes = LastSegmentContent;
         var seed = segment.Header.ChecksumSeed;
         var hasPartialRecord = RecordHeader.TryRead(bytes, offset, seed, out var torn) && torn.RecordNumber == number;
         var tornBytes = bytes[offset..].LastIndexOfAnyExcept((byte)0) + 1;
@@ -132,7 +132,7 @@ internal sealed class LogScanner
             _segmentBuffer = new byte[length];
         }
 
-        using var file = _disk.Open(segment.FileName, FileAccess.Read);
+        using var file = _disk.OpenFile(segment.FileName, FileAccess.Read);
         var read = file.Read(0, _segmentBuffer.AsSpan(0, length));
         if (read != length || file.Length != length)
         {
@@ -163,7 +163,7 @@ internal sealed class LogScanner
     private StorageException? ReadHeader(string file, ulong generation, ref StorageIdentity? expected)
     {
         var bytes = new byte[SegmentHeader.Size];
-        using (var handle = _disk.Open(file, FileAccess.Read))
+        using (var handle = _disk.OpenFile(file, FileAccess.Read))
         {
             bytes = bytes[..handle.Read(0, bytes)];
         }

@@ -5,8 +5,8 @@ namespace Ordo.Storage;
 /// <summary>Checks the records of a segment while its bytes pass by, in pieces of any size.</summary>
 internal sealed class RecordVerifier(string file, SegmentHeader segment)
 {
-    private readonly uint _seed = segment.ChecksumSeed;
-    private RecordHeader _record;
+    private readonly uint _checksumSeed = segment.ChecksumSeed;
+    private RecordHeader _recordHeader;
     private int _recordOffset; // Of the record that is being read;
     private int _remainingBytes = -1; // so much of it is still to come. Less than 0: none is begun.
     private uint _checksum;
@@ -55,21 +55,21 @@ internal sealed class RecordVerifier(string file, SegmentHeader segment)
     {
         _recordOffset = Offset;
         if (
-            !RecordHeader.TryRead(bytes, Offset, segment.SegmentBytes - Offset, _seed, out _record)
-            || _record.RecordNumber != NextRecordNumber
+            !RecordHeader.TryRead(bytes, Offset, segment.SegmentBytes - Offset, _checksumSeed, out _recordHeader)
+            || _recordHeader.RecordNumber != NextRecordNumber
         )
         {
             throw CreateCorruptRecordException();
         }
 
         Offset += RecordHeader.Size;
-        _remainingBytes = _record.RecordBytes - RecordHeader.Size;
+        _remainingBytes = _recordHeader.RecordBytes - RecordHeader.Size;
         _checksum = 0;
     }
 
     private void EndRecord()
     {
-        if (_checksum != _record.PayloadChecksum)
+        if (_checksum != _recordHeader.PayloadChecksum)
         {
             throw CreateCorruptRecordException();
         }

@@ -23,7 +23,7 @@ internal readonly record struct SegmentHeader(
     /// <summary>The encoded length, and the offset of the first record.</summary>
     public const int Size = 64;
 
-    public const int FirstRecordOffset = 48;
+    public const int FirstRecordNumberOffset = 48;
 
     private const int IdentityOffset = FilePrefix.Size;
     private const int ChecksumOffset = IdentityOffset + StorageIdentity.Size;
@@ -45,8 +45,8 @@ internal readonly record struct SegmentHeader(
         FilePrefix.Segment.Write(bytes);
         Identity.Write(bytes[IdentityOffset..]);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes[GenerationOffset..], Generation);
-        BinaryPrimitives.WriteUInt64LittleEndian(bytes[FirstRecordOffset..], FirstRecordNumber);
-        BinaryPrimitives.WriteInt64LittleEndian(bytes[(FirstRecordOffset + 8)..], SegmentBytes);
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes[FirstRecordNumberOffset..], FirstRecordNumber);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes[(FirstRecordNumberOffset + 8)..], SegmentBytes);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[ChecksumOffset..], ComputeChecksum(bytes));
     }
 
@@ -66,8 +66,8 @@ internal readonly record struct SegmentHeader(
         header = new SegmentHeader(
             StorageIdentity.Read(bytes[IdentityOffset..]),
             BinaryPrimitives.ReadUInt64LittleEndian(bytes[GenerationOffset..]),
-            BinaryPrimitives.ReadUInt64LittleEndian(bytes[FirstRecordOffset..]),
-            BinaryPrimitives.ReadInt64LittleEndian(bytes[(FirstRecordOffset + 8)..])
+            BinaryPrimitives.ReadUInt64LittleEndian(bytes[FirstRecordNumberOffset..]),
+            BinaryPrimitives.ReadInt64LittleEndian(bytes[(FirstRecordNumberOffset + 8)..])
         );
         return header.FirstRecordNumber > 0 && header.SegmentBytes is >= Size and <= WalOptions.MaxSegmentBytes;
     }

@@ -15,7 +15,7 @@ internal sealed class SpareSegmentPool : IDisposable
     private readonly IDisk _disk;
     private readonly int _segmentBytes;
     private readonly Queue<string> _readyFiles = [];
-    private ulong _nextNumber;
+    private ulong _nextFileNumber;
     private string? _preallocatingFileName;
     private IDiskFile? _preallocatingFile;
     private int _preallocatedBytes;
@@ -29,7 +29,7 @@ internal sealed class SpareSegmentPool : IDisposable
         {
             if (SegmentFileName.TryParseSpare(name, out var number))
             {
-                _nextNumber = number + 1;
+                _nextFileNumber = number + 1;
                 ReuseOrDelete(name);
             }
         }
@@ -70,12 +70,12 @@ internal sealed class SpareSegmentPool : IDisposable
     public IDiskFile ActivateSpare(SegmentHeader header)
     {
         var spare = _readyFiles.Dequeue();
-        var file = _disk.Open(spare);
+        var file = _disk.OpenFile(spare);
         Span<byte> bytes = stackalloc byte[SegmentHeader.Size];
         header.Write(bytes);
         file.Write(0, bytes);
         file.Flush();
-        _disk.Rename(spare, SegmentFileName.ForSegment(header.Generation));
+        _disk.RenameFile(spare, SegmentFileName.ForSegment(header.Generation));
         _disk.FlushDirectory();
         return file;
     }
@@ -88,13 +88,13 @@ internal sealed class SpareSegmentPool : IDisposable
         if (isIntact && _readyFiles.Count < WalOptions.MaxSpareSegments && segmentBytes == _segmentBytes)
         {
             AbortPreallocation();
-            var spare = SegmentFileName.ForSpare(_nextNumber++);
-            _disk.Rename(segment, spare);
+            var spare = SegmentFileName.ForSpare(_nextFileNumber++);
+            _disk.RenameFile(segment, spare);
             _readyFiles.Enqueue(spare);
         }
         else
         {
-            _disk.Delete(segment);
+            _disk.DeleteFile(segment);
         }
 
         _disk.FlushDirectory();
@@ -104,7 +104,7 @@ internal sealed class SpareSegmentPool : IDisposable
 
     private void ReuseOrDelete(string name)
     {
-        using var file = _disk.Open(name);
+        using var file = _disk.OpenFile(name);
         if (file.Length == _segmentBytes && _readyFiles.Count < WalOptions.MaxSpareSegments)
         {
             MakeLengthDurable(file);
@@ -112,7 +112,7 @@ internal sealed class SpareSegmentPool : IDisposable
         }
         else
         {
-            _disk.Delete(name);
+            _disk.DeleteFile(name);
         }
     }
 
@@ -128,8 +128,8 @@ internal sealed class SpareSegmentPool : IDisposable
 
     private SpareSegmentState PreallocateChunk()
     {
-        _preallocatingFileName ??= SegmentFileName.ForSpare(_nextNumber++);
-        _preallocatingFile ??= _disk.Create(_preallocatingFileName);
+        _preallocatingFileName ??= SegmentFileName.ForSpare(_nextFileNumber++);
+        _preallocatingFile ??= _disk.CreateFile(_preallocatingFileName);
         var count = Math.Min(ChunkBytes, _segmentBytes - _preallocatedBytes);
         _preallocatingFile.Write(_preallocatedBytes, Zeros.AsSpan(0, count));
         _preallocatingFile.Flush();
@@ -151,7 +151,7 @@ internal sealed class SpareSegmentPool : IDisposable
         {
             _preallocatingFile?.Dispose();
             ResetPreallocation();
-            _disk.Delete(name);
+            _disk.DeleteFile(name);
         }
     }
 

@@ -8,7 +8,7 @@ public sealed partial class WriteAheadLog
         _disk = disk;
         _identity = identity;
         _options = options;
-        _spares = spares;
+        _spareSegments = spares;
     }
 
     /// <summary>
@@ -36,16 +36,16 @@ public sealed partial class WriteAheadLog
             throw error;
         }
 
-        RecordItem? lastRecord = null;
+        ScannedRecord? lastRecord = null;
         LogEndItem? end = null;
         foreach (var item in scanner.Scan())
         {
-            if (item is RecordItem record)
+            if (item is ScannedRecord record)
             {
                 lastRecord = record;
                 if (!record.Payload.IsEmpty)
                 {
-                    onRecord(record.RecordNumber, record.Generation, record.Payload);
+                    onRecord(record.RecordNumber, record.SegmentGeneration, record.Payload);
                 }
             }
 
@@ -67,7 +67,7 @@ public sealed partial class WriteAheadLog
 
     private void StartFirstSegment()
     {
-        while (_spares.Preallocate() is var state && state != SpareSegmentState.Ready)
+        while (_spareSegments.Preallocate() is var state && state != SpareSegmentState.Ready)
         {
             if (state == SpareSegmentState.DiskFull)
             {
@@ -76,26 +76,26 @@ public sealed partial class WriteAheadLog
         }
 
         var header = new SegmentHeader(_identity, Generation: 1, FirstRecordNumber: 1, _options.SegmentBytes);
-        _activeSegment = new SegmentWriter(_spares.ActivateSpare(header), header, SegmentHeader.Size);
+        _activeSegment = new SegmentWriter(_spareSegments.ActivateSpare(header), header, SegmentHeader.Size);
     }
 
-    private void ResumeLastSegment(LogScanner scanner, RecordItem? lastRecord, LogEndItem end)
+    private void ResumeLastSegment(LogScanner scanner, ScannedRecord? lastRecord, LogEndItem end)
     {
         foreach (var segment in scanner.Segments.SkipLast(1))
         {
             _closedSegments.Enqueue(segment);
         }
 
-        var file = _disk.Open(end.FileName);
+        var file = _disk.OpenFile(end.FileName);
         if (lastRecord?.FileName == end.FileName)
         {
             // The process before may have died of a failed flush of this record. Then the system still shows it and
             // will never write it: only a new write makes the flush below mean something. The bytes are the same, so a
             // crash meanwhile does no harm.
-            file.Write(lastRecord.Offset, scanner.LastSegmentBytes[(int)lastRecord.Offset..(int)end.Offset]);
+            file.Write(lastRecord.Offset, scanner.LastSegmentContent[(int)lastRecord.Offset..(int)end.Offset]);
         }
 
-        ZeroTornTail(file, scanner.LastSegmentBytes, end);
+        ZeroTornTail(file, scanner.LastSegmentContent, end);
         file.Flush();
         _disk.FlushDirectory();
         _activeSegment = new SegmentWriter(file, scanner.Segments[^1].Header, (int)end.Offset);

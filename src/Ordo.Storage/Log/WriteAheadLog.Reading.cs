@@ -4,12 +4,12 @@ namespace Ordo.Storage;
 /// it.</content>
 public sealed partial class WriteAheadLog
 {
-    private ulong _corruptGeneration; // The generation of the segment that was found so last.
+    private ulong _corruptSegmentGeneration; // The generation of the segment that was found so last.
 
     /// <summary>
     /// Whether the segment that is written to is damaged. The next record begins another one, if one is ready.
     /// </summary>
-    public bool IsActiveSegmentCorrupt => Volatile.Read(ref _corruptGeneration) == ActiveGeneration;
+    public bool IsActiveSegmentCorrupt => Volatile.Read(ref _corruptSegmentGeneration) == ActiveSegmentGeneration;
 
     /// <summary>
     /// Reads everything that is flushed again, a piece with each step. It may run beside the one thread that writes.
@@ -20,7 +20,7 @@ public sealed partial class WriteAheadLog
     {
         foreach (var name in _disk.ListFiles().Where(static name => SegmentFileName.TryParseSegment(name, out _)))
         {
-            using var file = _disk.Open(name, FileAccess.Read);
+            using var file = _disk.OpenFile(name, FileAccess.Read);
             var header = ReadHeader(name);
             var verifier = new RecordVerifier(name, header);
             while (
@@ -40,7 +40,7 @@ public sealed partial class WriteAheadLog
     public void MarkSegmentCorrupt(string file)
     {
         _ = SegmentFileName.TryParseSegment(file, out var generation);
-        Volatile.Write(ref _corruptGeneration, generation);
+        Volatile.Write(ref _corruptSegmentGeneration, generation);
     }
 
     /// <summary>The first record that is not in a segment, or is not flushed yet.</summary>
@@ -48,7 +48,7 @@ public sealed partial class WriteAheadLog
     {
         var flushed = FlushedRecordNumber;
         Interlocked.MemoryBarrier(); // What is flushed later may be in the next segment.
-        return segment.Generation == ActiveGeneration
+        return segment.Generation == ActiveSegmentGeneration
             ? flushed + 1
             : ReadHeader(SegmentFileName.ForSegment(segment.Generation + 1)).FirstRecordNumber;
     }
@@ -56,7 +56,7 @@ public sealed partial class WriteAheadLog
     private SegmentHeader ReadHeader(string name)
     {
         var bytes = new byte[SegmentHeader.Size];
-        using var file = _disk.Open(name, FileAccess.Read);
+        using var file = _disk.OpenFile(name, FileAccess.Read);
         return
             ReadOrThrowCorrupt(file, name, 0, bytes) == bytes.Length
             && SegmentHeader.TryRead(bytes, name, out var header)

@@ -20,7 +20,7 @@ public sealed partial class WriteAheadLog : IDisposable
     private readonly IDisk _disk;
     private readonly StorageIdentity _identity;
     private readonly WalOptions _options;
-    private readonly SpareSegmentPool _spares;
+    private readonly SpareSegmentPool _spareSegments;
     private readonly Queue<LogScanner.Segment> _closedSegments = new();
     private readonly ByteWriter _recordBuffer = new(4096);
     private SegmentWriter? _activeSegment;
@@ -42,15 +42,15 @@ public sealed partial class WriteAheadLog : IDisposable
     /// <summary>How many segments hold records, spares not counted.</summary>
     public int SegmentCount => _closedSegments.Count + 1;
 
-    public ulong ActiveGeneration => ActiveSegment.Header.Generation;
+    public ulong ActiveSegmentGeneration => ActiveSegment.Header.Generation;
 
-    public ulong OldestGeneration =>
-        _closedSegments.TryPeek(out var oldest) ? oldest.Header.Generation : ActiveGeneration;
+    public ulong OldestSegmentGeneration =>
+        _closedSegments.TryPeek(out var oldest) ? oldest.Header.Generation : ActiveSegmentGeneration;
 
     public long DiskBytes =>
         _closedSegments.Sum(segment => segment.Header.SegmentBytes)
         + ActiveSegment.Header.SegmentBytes
-        + _spares.DiskBytes;
+        + _spareSegments.DiskBytes;
 
     private SegmentWriter ActiveSegment => _activeSegment ?? throw new ObjectDisposedException(nameof(WriteAheadLog));
 
@@ -67,7 +67,7 @@ public sealed partial class WriteAheadLog : IDisposable
     {
         ArgumentNullException.ThrowIfNull(record);
         record.Clear();
-        record.Reserve(RecordHeader.Size);
+        record.AppendSpan(RecordHeader.Size);
     }
 
     /// <summary>Writes a record with a copy of the payload. See <see cref="Write(ByteWriter)"/>.</summary>
@@ -113,7 +113,7 @@ public sealed partial class WriteAheadLog : IDisposable
         LastRecordNumber++;
         _isLastRecordEmpty = payloadBytes == 0;
         _lastRecordBytes = RecordHeader.GetRecordBytes(payloadBytes);
-        return new WalPosition(LastRecordNumber, ActiveGeneration);
+        return new WalPosition(LastRecordNumber, ActiveSegmentGeneration);
     }
 
     /// <summary>
@@ -147,7 +147,7 @@ public sealed partial class WriteAheadLog : IDisposable
     /// </summary>
     /// <remarks>The loss of the newest record cannot be told from a torn tail; with another behind it, it is as safe as
     /// the rest. To be called when the log has been idle for a while and before a graceful stop.</remarks>
-    public void SealTail()
+    public void AppendTailMarker()
     {
         ThrowIfFailed();
         if (!_isLastRecordEmpty && !NeedsNewSegment(0))
@@ -160,7 +160,7 @@ public sealed partial class WriteAheadLog : IDisposable
     /// <summary>Whether a record with such a payload will be the first of a new segment.</summary>
     public bool NeedsNewSegment(int payloadBytes) =>
         RecordHeader.GetRecordBytes(payloadBytes) > ActiveSegment.RemainingBytes
-        || (IsActiveSegmentCorrupt && _spares.HasSpare);
+        || (IsActiveSegmentCorrupt && _spareSegments.HasSpare);
 
     /// <summary>
     /// Whether such a record fits for certain. On a full disk a reserve is left for what a member needs: term and vote.
@@ -168,7 +168,7 @@ public sealed partial class WriteAheadLog : IDisposable
     public bool HasCapacityFor(int payloadBytes) =>
         _failure is null
         && (
-            _spares.HasSpare
+            _spareSegments.HasSpare
             || RecordHeader.GetRecordBytes(payloadBytes) + _options.ReserveBytes <= ActiveSegment.RemainingBytes
         );
 
@@ -199,7 +199,7 @@ public sealed partial class WriteAheadLog : IDisposable
         ThrowIfFailed();
         try
         {
-            return _spares.Preallocate();
+            return _spareSegments.Preallocate();
         }
         catch (IOException failure)
         {
@@ -222,10 +222,10 @@ public sealed partial class WriteAheadLog : IDisposable
                 && !ContainsLastRecord(oldest)
             )
             {
-                _spares.Recycle(
+                _spareSegments.Recycle(
                     oldest.FileName,
                     oldest.Header.SegmentBytes,
-                    isIntact: oldest.Header.Generation != Volatile.Read(ref _corruptGeneration)
+                    isIntact: oldest.Header.Generation != Volatile.Read(ref _corruptSegmentGeneration)
                 );
                 _closedSegments.Dequeue();
             }
@@ -241,16 +241,22 @@ public sealed partial class WriteAheadLog : IDisposable
     {
         _activeSegment?.File.Dispose();
         _activeSegment = null;
-        _spares.Dispose();
+        _spareSegments.Dispose();
     }
 
     /// <summary>The newest record lies before the current segment as long as that one is empty.</summary>
     private bool ContainsLastRecord(LogScanner.Segment segment) =>
-        ActiveSegment.Header.FirstRecordNumber > LastRecordNumber && segment.Header.Generation + 1 == ActiveGeneration;
+        ActiveSegment.Header.FirstRecordNumber > LastRecordNumber
+        && segment.Header.Generation + 1 == ActiveSegmentGeneration;
 
     private void RotateSegment()
     {
-        var header = new SegmentHeader(_identity, ActiveGeneration + 1, LastRecordNumber + 1, _options.SegmentBytes);
+        var header = new SegmentHeader(
+            _identity,
+            ActiveSegmentGeneration + 1,
+            LastRecordNumber + 1,
+            _options.SegmentBytes
+        );
         while (PreallocateSpareSegment() is var state && state != SpareSegmentState.Ready)
         {
             if (state == SpareSegmentState.DiskFull)
@@ -261,10 +267,10 @@ public sealed partial class WriteAheadLog : IDisposable
 
         try
         {
-            var next = new SegmentWriter(_spares.ActivateSpare(header), header, SegmentHeader.Size);
+            var next = new SegmentWriter(_spareSegments.ActivateSpare(header), header, SegmentHeader.Size);
             ActiveSegment.File.Dispose();
             _closedSegments.Enqueue(
-                new LogScanner.Segment(SegmentFileName.ForSegment(ActiveGeneration), ActiveSegment.Header)
+                new LogScanner.Segment(SegmentFileName.ForSegment(ActiveSegmentGeneration), ActiveSegment.Header)
             );
             _activeSegment = next;
         }
@@ -292,7 +298,7 @@ public sealed partial class WriteAheadLog : IDisposable
     /// <summary>The segment that is written to.</summary>
     private sealed class SegmentWriter(IDiskFile file, SegmentHeader header, int writeOffset)
     {
-        private readonly uint _seed = header.ChecksumSeed;
+        private readonly uint _checksumSeed = header.ChecksumSeed;
 
         public IDiskFile File { get; } = file;
 
@@ -306,11 +312,11 @@ public sealed partial class WriteAheadLog : IDisposable
         public void Append(ByteWriter record, ulong number, ulong lastFlushedRecordNumber)
         {
             var payloadBytes = record.Length - RecordHeader.Size;
-            record.Reserve(RecordHeader.GetRecordBytes(payloadBytes) - record.Length).Clear();
+            record.AppendSpan(RecordHeader.GetRecordBytes(payloadBytes) - record.Length).Clear();
             var payloadChecksum = Crc32C.Compute(record.WrittenSpan[RecordHeader.Size..]);
             new RecordHeader(payloadBytes, payloadChecksum, number, lastFlushedRecordNumber).Write(
                 record.GetWrittenSlice(0, RecordHeader.Size),
-                _seed,
+                _checksumSeed,
                 WriteOffset
             );
             File.Write(WriteOffset, record.WrittenSpan);
@@ -322,7 +328,7 @@ public sealed partial class WriteAheadLog : IDisposable
 /// <summary>
 /// Where a record went: its number, consecutive from 1, and the generation of its segment, by which that is released.
 /// </summary>
-public readonly record struct WalPosition(ulong RecordNumber, ulong Generation);
+public readonly record struct WalPosition(ulong RecordNumber, ulong SegmentGeneration);
 
 /// <summary>A write or flush of the log failed, and nobody knows what the disk holds: the member must stop.</summary>
 public sealed class WalFailedException(IOException cause)

@@ -42,7 +42,7 @@ public sealed class SnapshotStore
 
         foreach (var unfinished in disk.ListFiles().Where(IsTemporarySnapshotFile))
         {
-            disk.Delete(unfinished);
+            disk.DeleteFile(unfinished);
         }
 
         store.DeleteOldSnapshots();
@@ -126,7 +126,7 @@ public sealed class SnapshotStore
 
     private SnapshotReader OpenReader(SnapshotInfo info)
     {
-        var file = _disk.Open(info.FileName, FileAccess.Read);
+        var file = _disk.OpenFile(info.FileName, FileAccess.Read);
         var expected = new SnapshotHeader(_identity, info).FileBytes;
         if (file.Length == expected)
         {
@@ -146,14 +146,14 @@ public sealed class SnapshotStore
     {
         foreach (var old in _disk.ListFiles().Where(SnapshotInfo.IsSnapshotFileName).SkipLast(_retainCount))
         {
-            _disk.Delete(old);
+            _disk.DeleteFile(old);
         }
     }
 
     private SnapshotInfo ReadHeader(string name)
     {
         var bytes = new byte[SnapshotHeader.Size];
-        using var file = _disk.Open(name, FileAccess.Read);
+        using var file = _disk.OpenFile(name, FileAccess.Read);
         bytes = bytes[..file.Read(0, bytes)];
         if (!SnapshotHeader.TryRead(bytes, name, out var header))
         {

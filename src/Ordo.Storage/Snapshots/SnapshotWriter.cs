@@ -34,8 +34,8 @@ public sealed class SnapshotWriter : IDisposable
         Index = index;
         Term = term;
         _temporaryFileName = TemporaryFile.GetName(SnapshotInfo.GetFileName(index, term));
-        disk.Delete(_temporaryFileName);
-        _file = disk.Create(_temporaryFileName);
+        disk.DeleteFile(_temporaryFileName);
+        _file = disk.CreateFile(_temporaryFileName);
     }
 
     /// <summary>The index of the last log entry whose effect the state holds.</summary>
@@ -84,7 +84,7 @@ public sealed class SnapshotWriter : IDisposable
             _file.Write(0, header);
             _file.Flush();
             _file.Dispose();
-            _disk.Rename(_temporaryFileName, info.FileName);
+            _disk.RenameFile(_temporaryFileName, info.FileName);
             _disk.FlushDirectory();
             _isClosed = true;
         }
@@ -110,7 +110,7 @@ public sealed class SnapshotWriter : IDisposable
         _file.Dispose();
         try
         {
-            _disk.Delete(_temporaryFileName);
+            _disk.DeleteFile(_temporaryFileName);
         }
         catch (IOException)
         {

@@ -8,12 +8,12 @@ namespace Ordo.Chord.Client;
 /// <summary>Whom the client talks to.</summary>
 internal sealed class ClassicConnection : IDisposable
 {
-    private ClassicConnection(ClassicClient peer, bool isRegistry, int? nodeId) =>
-        (Peer, IsRegistry, NodeId) = (peer, isRegistry, nodeId);
+    private ClassicConnection(ClassicProtocolClient peer, bool isRegistry, int? nodeId) =>
+        (Client, IsRegistry, NodeId) = (peer, isRegistry, nodeId);
 
-    public ClassicClient Peer { get; }
+    public ClassicProtocolClient Client { get; }
 
-    public HostAndPort Address => Peer.Address;
+    public HostAndPort Address => Client.Address;
 
     /// <summary>Whether it is a registry; otherwise it is a node.</summary>
     public bool IsRegistry { get; }
@@ -30,16 +30,16 @@ internal sealed class ClassicConnection : IDisposable
         CancellationToken stop
     )
     {
-        var peer = new ClassicClient(address, responseTimeout);
+        var peer = new ClassicProtocolClient(address, responseTimeout);
         string? error;
         using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(stop);
         timeoutSource.CancelAfter(connectTimeout);
         try
         {
             var type = await peer.GetConnectionTypeAsync(timeoutSource.Token);
-            if (type is ClassicMessages.RegistryType or ClassicMessages.NodeType)
+            if (type is ClassicProtocolStrings.RegistryConnectionType or ClassicProtocolStrings.NodeConnectionType)
             {
-                var isRegistry = type == ClassicMessages.RegistryType;
+                var isRegistry = type == ClassicProtocolStrings.RegistryConnectionType;
                 return (
                     new ClassicConnection(
                         peer,
@@ -65,10 +65,10 @@ internal sealed class ClassicConnection : IDisposable
         return (null, error);
     }
 
-    public void Dispose() => Peer.Dispose();
+    public void Dispose() => Client.Dispose();
 
     private static async Task<int?> GetNodeIdAsync(
-        ClassicClient peer,
+        ClassicProtocolClient peer,
         CancellationToken timeoutToken,
         CancellationToken stop
     )

@@ -38,7 +38,7 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
                 && ReplCommandParser.Parse(line) is not ReplCommand.Quit and var command
             )
             {
-                await ExecuteAsync(command, stop);
+                await ExecuteCommandAsync(command, stop);
             }
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -47,7 +47,7 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
             output.WriteLine();
         }
 
-        output.WriteLine(ClassicMessages.ShuttingDown);
+        output.WriteLine(ClassicProtocolStrings.ShuttingDown);
         output.Flush();
     }
 
@@ -62,7 +62,7 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
         return await Task.Run(input.ReadLine, CancellationToken.None).WaitAsync(stop);
     }
 
-    private async Task ExecuteAsync(ReplCommand command, CancellationToken stop)
+    private async Task ExecuteCommandAsync(ReplCommand command, CancellationToken stop)
     {
         try
         {
@@ -73,9 +73,9 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
                     ReplCommand.Invalid invalid => PrintLineAsync(invalid.UsageHint),
                     ReplCommand.Connect connect => ConnectAsync(connect.Address, stop),
                     ReplCommand.GetInfo => PrintInfoAsync(stop),
-                    ReplCommand.Save save => WithNodeAsync(node => SaveAsync(node, save, stop)),
-                    ReplCommand.Find find => WithNodeAsync(node => FindAsync(node, find.Key, stop)),
-                    ReplCommand.Remove remove => WithNodeAsync(node => RemoveAsync(node, remove.Key, stop)),
+                    ReplCommand.Save save => RunIfConnectedToNodeAsync(node => SaveAsync(node, save, stop)),
+                    ReplCommand.Find find => RunIfConnectedToNodeAsync(node => FindAsync(node, find.Key, stop)),
+                    ReplCommand.Remove remove => RunIfConnectedToNodeAsync(node => RemoveAsync(node, remove.Key, stop)),
                     _ => throw new InvalidOperationException($"No answer to {command}."),
                 }
             );
@@ -107,38 +107,38 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
         _connection switch
         {
             null => PrintLineAsync("You are not connected"),
-            { IsRegistry: true } registry => PrintNodesAsync(registry.Peer, stop),
-            { } node => PrintFingersAsync(node.Peer, stop),
+            { IsRegistry: true } registry => PrintNodesAsync(registry.Client, stop),
+            { } node => PrintFingersAsync(node.Client, stop),
         };
 
-    private async Task PrintNodesAsync(ClassicClient registry, CancellationToken stop)
+    private async Task PrintNodesAsync(ClassicProtocolClient registry, CancellationToken stop)
     {
         foreach (var entry in (await registry.GetChordInfoAsync(stop)).Info)
         {
-            PrintEntry(entry);
+            PrintNodeEntry(entry);
         }
     }
 
-    private async Task PrintFingersAsync(ClassicClient node, CancellationToken stop)
+    private async Task PrintFingersAsync(ClassicProtocolClient node, CancellationToken stop)
     {
         var table = await node.GetFingerTableAsync(stop);
         PrintLine($"Node id: {table.Id}");
         PrintLine("Finger table:");
         foreach (var entry in table.FingerTable)
         {
-            PrintEntry(entry);
+            PrintNodeEntry(entry);
         }
     }
 
-    private Task WithNodeAsync(Func<ClassicClient, Task> action) =>
+    private Task RunIfConnectedToNodeAsync(Func<ClassicProtocolClient, Task> action) =>
         _connection switch
         {
             null => PrintLineAsync("You are not connected"),
             { IsRegistry: true } => PrintLineAsync("You are not connected with a node"),
-            { } node => action(node.Peer),
+            { } node => action(node.Client),
         };
 
-    private async Task SaveAsync(ClassicClient node, ReplCommand.Save save, CancellationToken stop)
+    private async Task SaveAsync(ClassicProtocolClient node, ReplCommand.Save save, CancellationToken stop)
     {
         var response = await node.SaveAsync(save.Key, save.Text, stop);
         if (response.State)
@@ -156,12 +156,12 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
         }
     }
 
-    private async Task FindAsync(ClassicClient node, string key, CancellationToken stop)
+    private async Task FindAsync(ClassicProtocolClient node, string key, CancellationToken stop)
     {
         var response = await node.FindAsync(key, stop);
         if (response.State)
         {
-            PrintLine(ClassicMessages.FormatKeyFound(key, response.Id));
+            PrintLine(ClassicProtocolStrings.FormatKeyFound(key, response.Id));
             PrintLine($"Address: {response.Addr}");
         }
         else
@@ -175,7 +175,7 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
         }
     }
 
-    private async Task RemoveAsync(ClassicClient node, string key, CancellationToken stop)
+    private async Task RemoveAsync(ClassicProtocolClient node, string key, CancellationToken stop)
     {
         var response = await node.RemoveAsync(key, stop);
         PrintLine(
@@ -184,7 +184,7 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
     }
 
     /// <summary>An entry that is none is shown as it came.</summary>
-    private void PrintEntry(string entry) =>
+    private void PrintNodeEntry(string entry) =>
         PrintLine(ClassicNodeEntry.TryParse(entry, out var node) ? $"{node.Id}: {node.Address}" : entry);
 
     private Task PrintLineAsync(string line)

@@ -50,7 +50,7 @@ internal sealed class RingClient : IDisposable
         _client.LookupAsync(new LookupRequest { Key = key }, cancellationToken: cancellation).ResponseAsync;
 
     /// <summary>A node of this address from inside; the first when no id is given.</summary>
-    public Task<NodeDescription> DescribeAsync(RingId? id, CancellationToken cancellation)
+    public Task<NodeDescription> DescribeNodeAsync(RingId? id, CancellationToken cancellation)
     {
         var request = new DescribeRequest();
         if (id is { } nodeId)

@@ -20,7 +20,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
     private const int MaxConcurrency = 32;
 
     /// <summary>How many places with two claims are named.</summary>
-    private const int MaxReportedCollisions = 3;
+    private const int MaxReportedIdCollisions = 3;
 
     private const int MaxTextPreviewLength = 400;
 
@@ -49,7 +49,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
         {
             return new RingInfo(
                 "",
-                RingId.Bits,
+                RingId.BitCount,
                 "ring",
                 0,
                 [],
@@ -129,7 +129,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
             ];
             return new LookupInfo(
                 key,
-                space.Format(keyId),
+                space.FormatId(keyId),
                 keyId.RingFraction,
                 path,
                 path.LastOrDefault() ?? "",
@@ -142,7 +142,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
         {
             return new LookupInfo(
                 key,
-                space.Format(keyId),
+                space.FormatId(keyId),
                 keyId.RingFraction,
                 [],
                 "",
@@ -181,7 +181,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
     /// </summary>
     private static RingInfo CreateRingInfo(
         NodeDescription seedDescription,
-        IReadOnlyList<NodeProbe> probes,
+        IReadOnlyList<NodeProbeResult> probes,
         bool isComplete
     )
     {
@@ -201,9 +201,9 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
         [
             .. claimsById
                 .Where(claims => claims.Count > 1)
-                .Take(MaxReportedCollisions)
+                .Take(MaxReportedIdCollisions)
                 .Select(claims =>
-                    $"The place {space.Format(claims[0].Node.Id)} is claimed by {claims[0].Node.Address} and by {claims[1].Node.Address}."
+                    $"The place {space.FormatId(claims[0].Node.Id)} is claimed by {claims[0].Node.Address} and by {claims[1].Node.Address}."
                 ),
         ];
         if (!isComplete)
@@ -221,10 +221,10 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
         );
     }
 
-    private static NodeSummary ToNodeSummary(IdSpace space, NodeProbe probe) =>
+    private static NodeSummary ToNodeSummary(IdSpace space, NodeProbeResult probe) =>
         new(
             probe.Node.Id.ToString(),
-            space.Format(probe.Node.Id),
+            space.FormatId(probe.Node.Id),
             probe.Node.Id.RingFraction,
             probe.Node.Address,
             probe.Description?.KeyCount,
@@ -237,7 +237,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
         var self = RingCodec.ToNode(node.Self)!;
         return new NodeDetails(
             self.Id.ToString(),
-            space.Format(self.Id),
+            space.FormatId(self.Id),
             self.Address,
             RingCodec.ToNode(node.Predecessor)?.Id.ToString(),
             [.. node.Successors.Select(RingCodec.ToNode).OfType<NodeRef>().Select(other => other.Id.ToString())],
@@ -282,18 +282,18 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
     /// <summary>The node that the walk begins at, whatever it calls its address.</summary>
     private async Task<NodeDescription> DescribeSeedAsync(CancellationToken ct)
     {
-        var description = await _seedClient.DescribeAsync(null, ct);
-        return IsValid(description)
-            ? ClampCounts(description)
+        var description = await _seedClient.DescribeNodeAsync(null, ct);
+        return IsValidDescription(description)
+            ? ClampKeyCounts(description)
             : throw new RpcException(new Status(StatusCode.Internal, "what it tells of itself makes no sense"));
     }
 
-    private async Task<(IReadOnlyList<NodeProbe> Probes, bool IsComplete)> ProbeAllAsync(
+    private async Task<(IReadOnlyList<NodeProbeResult> Probes, bool IsComplete)> ProbeAllAsync(
         NodeDescription seedDescription,
         CancellationToken ct
     )
     {
-        var probes = new Dictionary<NodeRef, NodeProbe>();
+        var probes = new Dictionary<NodeRef, NodeProbeResult>();
         var frontier = GetReferencedNodes(seedDescription).ToHashSet();
         while (frontier.Count > 0 && probes.Count < MaxNodes)
         {
@@ -318,30 +318,30 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
         return ([.. probes.Values], frontier.Count == 0);
     }
 
-    private static async Task<NodeProbe> ProbeAsync(NodeRef node, RingClient? client, CancellationToken ct)
+    private static async Task<NodeProbeResult> ProbeAsync(NodeRef node, RingClient? client, CancellationToken ct)
     {
         if (client is null)
         {
-            return new NodeProbe(node, IsLive: false, Description: null);
+            return new NodeProbeResult(node, IsLive: false, Description: null);
         }
 
         try
         {
-            var description = await client.DescribeAsync(node.Id, ct);
-            var isExpectedNode = IsValid(description) && RingCodec.ToNode(description.Self) == node;
-            return new NodeProbe(node, isExpectedNode, isExpectedNode ? ClampCounts(description) : null);
+            var description = await client.DescribeNodeAsync(node.Id, ct);
+            var isExpectedNode = IsValidDescription(description) && RingCodec.ToNode(description.Self) == node;
+            return new NodeProbeResult(node, isExpectedNode, isExpectedNode ? ClampKeyCounts(description) : null);
         }
         catch (RpcException failure)
         {
             // Of another make, which lives and tells nothing; or gone.
-            return new NodeProbe(node, failure.StatusCode == StatusCode.Unimplemented, Description: null);
+            return new NodeProbeResult(node, failure.StatusCode == StatusCode.Unimplemented, Description: null);
         }
     }
 
-    private static bool IsValid(NodeDescription description) =>
-        RingCodec.ToNode(description.Self) is not null && description.Bits is >= 1 and <= RingId.Bits;
+    private static bool IsValidDescription(NodeDescription description) =>
+        RingCodec.ToNode(description.Self) is not null && description.Bits is >= 1 and <= RingId.BitCount;
 
-    private static NodeDescription ClampCounts(NodeDescription description)
+    private static NodeDescription ClampKeyCounts(NodeDescription description)
     {
         description.KeyCount = Math.Clamp(description.KeyCount, 0, MaxKeyCount);
         description.ReplicaCount = Math.Clamp(description.ReplicaCount, 0, MaxKeyCount);
@@ -374,5 +374,5 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
     /// <summary>What came of asking a node.</summary>
     /// <param name="IsLive">Whether somebody answered who may be it.</param>
     /// <param name="Description">What it tells of itself; null when it does not answer, or is of another make.</param>
-    private sealed record NodeProbe(NodeRef Node, bool IsLive, NodeDescription? Description);
+    private sealed record NodeProbeResult(NodeRef Node, bool IsLive, NodeDescription? Description);
 }

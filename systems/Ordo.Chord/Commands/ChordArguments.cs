@@ -9,19 +9,20 @@ namespace Ordo.Chord.Commands;
 /// </summary>
 internal static class ChordArguments
 {
-    private const string Loopback = "127.0.0.1";
+    private const string LoopbackHost = "127.0.0.1";
 
     /// <summary>Where to listen: <c>ip:port</c>, or a port alone, which is one of this machine only.</summary>
-    public static Argument<HostAndPort> CreateListenAddress(string description) =>
+    public static Argument<HostAndPort> CreateListenAddressArgument(string description) =>
         new("address")
         {
             Description = description,
             HelpName = "HOST:PORT",
-            CustomParser = result => CliOptions.ParseAddress(result, result.Tokens[0].Value, "the address", Loopback),
+            CustomParser = result =>
+                CliOptions.ParseAddress(result, result.Tokens[0].Value, "the address", LoopbackHost),
         };
 
     /// <summary>Somebody's address, <c>ip:port</c>; null when none is given.</summary>
-    public static Argument<HostAndPort?> CreateOptionalAddress(string description) =>
+    public static Argument<HostAndPort?> CreateOptionalAddressArgument(string description) =>
         new("address")
         {
             Description = description,
@@ -34,7 +35,7 @@ internal static class ChordArguments
         };
 
     /// <summary>One or two addresses, <c>ip:port</c>.</summary>
-    public static Argument<IReadOnlyList<HostAndPort>> CreateAddresses(string description) =>
+    public static Argument<IReadOnlyList<HostAndPort>> CreateAddressListArgument(string description) =>
         new("addresses")
         {
             Description = description,
@@ -43,11 +44,13 @@ internal static class ChordArguments
             CustomParser = result =>
                 [
                     .. result
-                        .Tokens.Select(token => CliOptions.ParseAddress(result, token.Value, "the address", Loopback))
+                        .Tokens.Select(token =>
+                            CliOptions.ParseAddress(result, token.Value, "the address", LoopbackHost)
+                        )
                         .OfType<HostAndPort>(),
                 ],
         };
 
-    public static Argument<int> CreateBits() =>
+    public static Argument<int> CreateIdBitsArgument() =>
         CliOptions.NumberArgument("M", "How many bits an id has: the ring has 2^M places.", 1, IdSpace.MaxClassicBits);
 }

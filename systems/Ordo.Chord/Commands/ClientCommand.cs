@@ -8,7 +8,7 @@ internal static class ClientCommand
 {
     public static CliCommand Create()
     {
-        var address = ChordArguments.CreateOptionalAddress("What to connect to first: a registry or a node.");
+        var address = ChordArguments.CreateOptionalAddressArgument("What to connect to first: a registry or a node.");
         var command = new CliCommand(
             "client",
             "Reads lines and asks the registry or a node: connect <ip>:<port>, get_info, save \"<key>\" <text>, find <key>, remove <key>, quit. It talks to registries and nodes of other implementations too.",

@@ -21,7 +21,7 @@ internal static class KeyCommands
     public static CliCommand CreateGet()
     {
         var key = CreateKeyArgument();
-        var node = NodeOption.Create();
+        var node = NodeAddressOption.Create();
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "get",
@@ -81,7 +81,7 @@ internal static class KeyCommands
         {
             Description = "Leave a key alone that has a text; exit code 1 then.",
         };
-        var node = NodeOption.Create();
+        var node = NodeAddressOption.Create();
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "put",
@@ -125,7 +125,7 @@ internal static class KeyCommands
     public static CliCommand CreateRemove()
     {
         var key = CreateKeyArgument();
-        var node = NodeOption.Create();
+        var node = NodeAddressOption.Create();
         var json = CliOptions.JsonOption();
         var command = new CliCommand("rm", "Removes a key; exit code 1 when it has no text.", "ordo chord rm Kazan")
         {

@@ -14,7 +14,7 @@ internal static class NodeCommand
 
     public static CliCommand Create()
     {
-        var addresses = ChordArguments.CreateAddresses(
+        var addresses = ChordArguments.CreateAddressListArgument(
             "Its own address; with a registry, the registry's address first."
         );
         var join = CliOptions.AddressOption("--join", "Join the ring of this node, without a registry.");
@@ -22,7 +22,7 @@ internal static class NodeCommand
             "--bits",
             "How many bits an id has, in a ring without a registry. All its nodes must have the same. Default 160.",
             1,
-            RingId.Bits
+            RingId.BitCount
         );
         var replicas = CliOptions.NumberOption(
             "--replicas",
@@ -80,7 +80,7 @@ internal static class NodeCommand
                     {
                         RegistryAddress = registry,
                         SeedAddress = parseResult.GetValue(join),
-                        IdBits = (int)(parseResult.GetValue(bits) ?? RingId.Bits),
+                        IdBits = (int)(parseResult.GetValue(bits) ?? RingId.BitCount),
                         ReplicationFactor = (int)(parseResult.GetValue(replicas) ?? 3),
                         VirtualNodes = (int)(parseResult.GetValue(virtualNodes) ?? 1),
                         WebPort = (int?)parseResult.GetValue(web),

@@ -12,8 +12,8 @@ internal static class RegistryCommand
 {
     public static CliCommand Create()
     {
-        var address = ChordArguments.CreateListenAddress("Where to listen; a port alone is one of 127.0.0.1.");
-        var bits = ChordArguments.CreateBits();
+        var address = ChordArguments.CreateListenAddressArgument("Where to listen; a port alone is one of 127.0.0.1.");
+        var bits = ChordArguments.CreateIdBitsArgument();
         var data = new Option<string?>("--data")
         {
             Description =
@@ -74,7 +74,7 @@ internal static class RegistryCommand
         await using var printer = new LinePrinter(output);
         await using var server = await RegistryServer.StartAsync(options, printer.Print, StandardError.WriteLine);
         var listeningMessage =
-            $"the registry of {1L << options.Bits} places listens on {options.Address}; its table is in '{options.DataDirectory}'.";
+            $"the registry of {1L << options.IdBits} places listens on {options.Address}; its table is in '{options.DataDirectory}'.";
         if (exitOnStdinClose)
         {
             printer.Print(listeningMessage); // Whoever started it waits for that.
@@ -85,7 +85,7 @@ internal static class RegistryCommand
         }
 
         await await Task.WhenAny(stopped.Task, server.Completion);
-        printer.Print(ClassicMessages.ShuttingDown);
+        printer.Print(ClassicProtocolStrings.ShuttingDown);
         return 0;
     }
 }

@@ -11,7 +11,7 @@ internal static class RingCommand
 {
     public static CliCommand Create()
     {
-        var node = NodeOption.Create();
+        var node = NodeAddressOption.Create();
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "ring",
@@ -44,7 +44,7 @@ internal static class RingCommand
                 }
                 catch (RpcException failure)
                 {
-                    throw NodeOption.ToCommandException(address, failure);
+                    throw NodeAddressOption.ToCommandException(address, failure);
                 }
             }
         );

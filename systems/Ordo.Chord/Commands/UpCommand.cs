@@ -69,7 +69,7 @@ internal static class UpCommand
 
     private static async Task<int> RunAsync(LaunchPlan plan, bool json, bool exitOnStdinClose)
     {
-        if (plan.RegistryBits is { } bits && plan.NodeCount > 1L << bits)
+        if (plan.RegistryIdBits is { } bits && plan.NodeCount > 1L << bits)
         {
             throw new CommandException(
                 $"{plan.NodeCount} nodes need more than the {1L << bits} places of --registry {bits}.",
@@ -85,11 +85,11 @@ internal static class UpCommand
         var children = new List<ChildProcess>();
         try
         {
-            await StartAsync(plan, children, stop.Token);
+            await StartProcessesAsync(plan, children, stop.Token);
             PrintSummary(plan, children, json);
             for (var i = 0; i < children.Count; i++)
             {
-                _ = ReportExitAsync(plan, children, i, stop.Token);
+                _ = ReportProcessExitAsync(plan, children, i, stop.Token);
             }
 
             await Task.Delay(Timeout.InfiniteTimeSpan, stop.Token);
@@ -112,10 +112,10 @@ internal static class UpCommand
     }
 
     /// <summary>Starts one after the other: each finds the ring whole that it comes onto.</summary>
-    private static async Task StartAsync(LaunchPlan plan, List<ChildProcess> children, CancellationToken stop)
+    private static async Task StartProcessesAsync(LaunchPlan plan, List<ChildProcess> children, CancellationToken stop)
     {
         using var progress = new ProgressLine();
-        if (plan.RegistryBits is { } bits)
+        if (plan.RegistryIdBits is { } bits)
         {
             children.Add(
                 ChildProcess.Start([
@@ -141,7 +141,7 @@ internal static class UpCommand
     private static async Task WarmUpRegistryAsync(string registry, CancellationToken stop)
     {
         _ = HostAndPort.TryParse(registry, out var address);
-        using var peer = new ClassicClient(address!, FirstCallTimeout);
+        using var peer = new ClassicProtocolClient(address!, FirstCallTimeout);
         try
         {
             await peer.GetConnectionTypeAsync(stop);
@@ -156,14 +156,14 @@ internal static class UpCommand
 
     private static void PrintSummary(LaunchPlan plan, List<ChildProcess> children, bool json)
     {
-        var nodes = children.Skip(plan.RegistryBits is null ? 0 : 1).ToList();
+        var nodes = children.Skip(plan.RegistryIdBits is null ? 0 : 1).ToList();
         if (json)
         {
             Console.Out.WriteLine(
                 JsonText.Serialize(
                     new
                     {
-                        registry = plan.RegistryBits is null ? null : plan.GetAddress(0),
+                        registry = plan.RegistryIdBits is null ? null : plan.GetAddress(0),
                         nodes = nodes.Select(
                             (child, i) =>
                                 new
@@ -197,7 +197,7 @@ internal static class UpCommand
     /// <summary>
     /// Tells how to start a process again; a node comes onto the ring that is left, by one that lives.
     /// </summary>
-    private static async Task ReportExitAsync(
+    private static async Task ReportProcessExitAsync(
         LaunchPlan plan,
         List<ChildProcess> children,
         int i,
@@ -212,7 +212,7 @@ internal static class UpCommand
         }
 
         var arguments = child.Arguments;
-        if (plan.RegistryBits is null)
+        if (plan.RegistryIdBits is null)
         {
             var runningIndex = children.FindIndex(other => !other.Exited.IsCompleted);
             arguments = plan.GetNodeArguments(i + 1, runningIndex < 0 ? null : runningIndex + 1);
@@ -224,7 +224,7 @@ internal static class UpCommand
     }
 
     /// <summary>Which processes with which ports.</summary>
-    private sealed record LaunchPlan(int NodeCount, int BasePort, int? RegistryBits, int Replicas)
+    private sealed record LaunchPlan(int NodeCount, int BasePort, int? RegistryIdBits, int Replicas)
     {
         public string GetAddress(int node) =>
             string.Create(CultureInfo.InvariantCulture, $"{LoopbackHost}:{BasePort + (PortsPerNode * node)}");
@@ -236,7 +236,7 @@ internal static class UpCommand
         public IReadOnlyList<string> GetNodeArguments(int node, int? seedNode)
         {
             string[] ringArguments =
-                RegistryBits is not null ? [GetAddress(0), GetAddress(node)]
+                RegistryIdBits is not null ? [GetAddress(0), GetAddress(node)]
                 : seedNode is { } other ? [GetAddress(node), "--join", GetAddress(other)]
                 : [GetAddress(node)];
             return

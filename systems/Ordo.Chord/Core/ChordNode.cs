@@ -15,24 +15,24 @@ namespace Ordo.Chord.Core;
 internal sealed class ChordNode
 {
     /// <summary>How many stabilization rounds pass between two searches for lost parts of the ring.</summary>
-    private const int RoundsPerMerge = 8;
+    private const int StabilizeRoundsPerRingMerge = 8;
 
     private readonly NodeContext _context;
-    private readonly RequestTracker _requests;
-    private readonly RoutingTable _table;
-    private readonly KeyRange _range;
+    private readonly RequestTracker _requestTracker;
+    private readonly RoutingTable _routingTable;
+    private readonly OwnedKeyRange _ownedRange;
     private readonly KeyStore _store;
     private readonly Membership _membership;
     private readonly ChordProtocol _protocol;
     private readonly Replicator _replicator;
     private readonly OperationExecutor _executor;
     private readonly OperationRouter _router;
-    private readonly LeaveProtocol _departure;
-    private Instant _nextStabilize = Instant.DistantFuture;
-    private Instant _nextFixFingers = Instant.DistantFuture;
-    private Instant _nextSync = Instant.DistantFuture;
+    private readonly LeaveProtocol _leaveProtocol;
+    private Instant _nextStabilizeAt = Instant.DistantFuture;
+    private Instant _nextFixFingersAt = Instant.DistantFuture;
+    private Instant _nextSyncAt = Instant.DistantFuture;
     private Instant _joinRetryAt = Instant.DistantFuture;
-    private NodeRef? _seed;
+    private NodeRef? _seedNode;
     private Instant _lastInputAt = Instant.DistantFuture;
     private Instant _ignoreOperationsUntil = Instant.DistantPast;
     private int _lastRangeVersion;
@@ -42,21 +42,37 @@ internal sealed class ChordNode
     public ChordNode(ChordOptions options, NodeRef self, SeededRandom random)
     {
         _context = new NodeContext(options, self, random);
-        _requests = new RequestTracker(_context);
-        _table = new RoutingTable(options, self);
-        _range = new KeyRange(_context);
+        _requestTracker = new RequestTracker(_context);
+        _routingTable = new RoutingTable(options, self);
+        _ownedRange = new OwnedKeyRange(_context);
         _store = new KeyStore(options.TombstoneRetention);
-        _membership = new Membership(_context, _table, _range);
-        _protocol = new ChordProtocol(_context, _requests, _table, _membership, _range, _store);
+        _membership = new Membership(_context, _routingTable, _ownedRange);
+        _protocol = new ChordProtocol(_context, _requestTracker, _routingTable, _membership, _ownedRange, _store);
         _protocol.OnJoinFailed = OnJoinFailed;
-        _replicator = new Replicator(_context, _requests, _table, _membership, _protocol, _range, _store);
-        _executor = new OperationExecutor(_context, _requests, _membership, _replicator, _range, _store);
-        _router = new OperationRouter(_context, _table, _membership, _protocol, _range, _executor);
-        _departure = new LeaveProtocol(_context, _requests, _table, _membership, _protocol, _range, _store);
+        _replicator = new Replicator(
+            _context,
+            _requestTracker,
+            _routingTable,
+            _membership,
+            _protocol,
+            _ownedRange,
+            _store
+        );
+        _executor = new OperationExecutor(_context, _requestTracker, _membership, _replicator, _ownedRange, _store);
+        _router = new OperationRouter(_context, _routingTable, _membership, _protocol, _ownedRange, _executor);
+        _leaveProtocol = new LeaveProtocol(
+            _context,
+            _requestTracker,
+            _routingTable,
+            _membership,
+            _protocol,
+            _ownedRange,
+            _store
+        );
         _executor.OnReroute = _router.Route;
         _executor.OnOutcome = _router.SendOutcome;
-        _requests.OnUnresponsive = _membership.OnUnresponsive;
-        _requests.OnNotOnRing = _membership.OnNotOnRing;
+        _requestTracker.OnPeerUnresponsive = _membership.OnPeerUnresponsive;
+        _requestTracker.OnPeerNotOnRing = _membership.OnPeerNotOnRing;
     }
 
     public NodeRef Self => _context.Self;
@@ -68,9 +84,9 @@ internal sealed class ChordNode
 
     public NodeState State => _membership.State;
 
-    public RoutingTable Table => _table;
+    public RoutingTable RoutingTable => _routingTable;
 
-    public KeyRange Range => _range;
+    public OwnedKeyRange OwnedRange => _ownedRange;
 
     public KeyStore Store => _store;
 
@@ -78,25 +94,25 @@ internal sealed class ChordNode
     public string? JoinError { get; private set; }
 
     /// <summary>Why this node left without handing its keys over, or null if it did not.</summary>
-    public string? LeaveError => _departure.Error;
+    public string? LeaveError => _leaveProtocol.Error;
 
     /// <summary>When <see cref="Tick"/> must be called next.</summary>
-    public Instant NextTick
+    public Instant NextTickAt
     {
         get
         {
-            var periodic = Instant.Min(_nextStabilize, Instant.Min(_nextFixFingers, _nextSync));
-            var membership = Instant.Min(_joinRetryAt, _departure.NextDeadline);
-            var timeouts = Instant.Min(_requests.NextDeadline, _router.NextDeadline);
+            var periodic = Instant.Min(_nextStabilizeAt, Instant.Min(_nextFixFingersAt, _nextSyncAt));
+            var membership = Instant.Min(_joinRetryAt, _leaveProtocol.NextDeadline);
+            var timeouts = Instant.Min(_requestTracker.NextDeadline, _router.NextDeadline);
             return Instant.Min(periodic, Instant.Min(membership, timeouts));
         }
     }
 
     /// <summary>Starts a new ring that consists of this node.</summary>
-    public void Create(Instant now)
+    public void CreateRing(Instant now)
     {
         _context.Now = now;
-        _membership.Create();
+        _membership.CreateRing();
         StartTimers();
         EndStep();
     }
@@ -120,7 +136,7 @@ internal sealed class ChordNode
     public void Join(Instant now, NodeRef seed)
     {
         _context.Now = now;
-        _seed = seed;
+        _seedNode = seed;
         _protocol.Join(seed);
         EndStep();
     }
@@ -150,7 +166,7 @@ internal sealed class ChordNode
             StartTimers();
         }
 
-        var hadNoSuccessor = _table.Successors.Count == 0;
+        var hadNoSuccessor = _routingTable.Successors.Count == 0;
         _membership.ApplyRegistryTable(predecessor, others, unreachable);
         if (hadNoSuccessor)
         {
@@ -166,7 +182,7 @@ internal sealed class ChordNode
         _context.Now = now;
         foreach (var entry in entries)
         {
-            _store.Merge(entry, now);
+            _store.MergeEntry(entry, now);
         }
 
         EndStep();
@@ -177,7 +193,7 @@ internal sealed class ChordNode
 
     /// <summary>Starts a client's operation.</summary>
     /// <returns>The number that its outcome will have in the outbox.</returns>
-    public ulong Submit(Instant now, OperationKind kind, string key, string? text = null)
+    public ulong SubmitOperation(Instant now, OperationKind kind, string key, string? text = null)
     {
         _context.Now = now;
         var requestId = _router.Submit(kind, key, text);
@@ -200,7 +216,7 @@ internal sealed class ChordNode
     public void Leave(Instant now)
     {
         _context.Now = now;
-        _departure.Leave();
+        _leaveProtocol.Leave();
         EndStep();
     }
 
@@ -208,7 +224,7 @@ internal sealed class ChordNode
     public void OnConnectionLost(Instant now, string address)
     {
         _context.Now = now;
-        _requests.OnConnectionLost(address);
+        _requestTracker.OnConnectionLost(address);
         if (_membership.OnConnectionLost(address))
         {
             _protocol.Stabilize();
@@ -220,7 +236,7 @@ internal sealed class ChordNode
     public void Tick(Instant now)
     {
         AdvanceTime(now);
-        _requests.Tick();
+        _requestTracker.Tick();
         _router.Tick();
         _router.RetryDeferred();
         _executor.Tick();
@@ -229,35 +245,35 @@ internal sealed class ChordNode
             _joinRetryAt = Instant.DistantFuture;
             if (_membership.State == NodeState.Joining)
             {
-                _protocol.Join(_seed!);
+                _protocol.Join(_seedNode!);
             }
         }
 
-        if (_nextStabilize <= now)
+        if (_nextStabilizeAt <= now)
         {
-            _nextStabilize = now + AddJitter(Options.StabilizeInterval);
+            _nextStabilizeAt = now + AddJitter(Options.StabilizeInterval);
             _membership.OnStabilizeRound();
             _protocol.CheckPredecessor();
             _protocol.Stabilize();
-            if (++_stabilizeRounds % RoundsPerMerge == 0)
+            if (++_stabilizeRounds % StabilizeRoundsPerRingMerge == 0)
             {
                 _protocol.MergeRings();
             }
         }
 
-        if (_nextFixFingers <= now)
+        if (_nextFixFingersAt <= now)
         {
-            _nextFixFingers = now + AddJitter(Options.FixFingersInterval);
+            _nextFixFingersAt = now + AddJitter(Options.FixFingersInterval);
             _protocol.FixFingers();
         }
 
-        if (_nextSync <= now)
+        if (_nextSyncAt <= now)
         {
-            _nextSync = now + AddJitter(Options.SyncInterval);
+            _nextSyncAt = now + AddJitter(Options.SyncInterval);
             if (_membership.IsOnRing && !_membership.IsHandingOver)
             {
                 _replicator.SyncRange();
-                _replicator.MoveStrays();
+                _replicator.MoveStrayEntriesToOwners();
             }
         }
 
@@ -271,10 +287,10 @@ internal sealed class ChordNode
         switch (message)
         {
             case RingResponse response:
-                _requests.HandleResponse(from, response);
+                _requestTracker.HandleResponse(from, response);
                 break;
             case OperationOutcome outcome:
-                _router.Complete(outcome);
+                _router.CompleteOperation(outcome);
                 break;
             case RingRequest request when !_membership.IsOnRing:
                 _context.Send(from, new NotOnRingResponse(request.RequestId));
@@ -323,11 +339,11 @@ internal sealed class ChordNode
                 _context.Send(from, _membership.CreateNeighborsResponse(neighborsRequest.RequestId));
                 break;
             case NotifyRequest notify:
-                _departure.TrackJoin(from, notify.IsJoining);
+                _leaveProtocol.TrackJoin(from, notify.IsJoining);
                 _protocol.Rectify(from, notify);
                 break;
             case LeaveRequest leaving:
-                _departure.HandleLeaveRequest(from, leaving);
+                _leaveProtocol.HandleLeaveRequest(from, leaving);
                 break;
             case StoreRequest store:
                 _replicator.HandleStore(from, store);
@@ -340,7 +356,7 @@ internal sealed class ChordNode
                 _context.Send(from, new NotOnRingResponse(request.RequestId));
                 break;
             case FetchRangeRequest fetch:
-                _departure.TrackJoin(from, isInProgress: true);
+                _leaveProtocol.TrackJoin(from, isInProgress: true);
                 _replicator.HandleFetchRange(from, fetch);
                 break;
             case CompareRequest compare:
@@ -358,17 +374,17 @@ internal sealed class ChordNode
     private void StartTimers()
     {
         JoinError = null;
-        _nextStabilize = _context.Now + AddJitter(Options.StabilizeInterval);
-        _nextFixFingers = Options.UsesRegistry
+        _nextStabilizeAt = _context.Now + AddJitter(Options.StabilizeInterval);
+        _nextFixFingersAt = Options.UsesRegistry
             ? Instant.DistantFuture
             : _context.Now + AddJitter(Options.FixFingersInterval);
-        _nextSync = _context.Now;
+        _nextSyncAt = _context.Now;
     }
 
     /// <summary>Runs after every input, and reacts to changes of the range and the neighbors.</summary>
     private void EndStep()
     {
-        if (_membership.State == NodeState.Member && _nextStabilize == Instant.DistantFuture)
+        if (_membership.State == NodeState.Member && _nextStabilizeAt == Instant.DistantFuture)
         {
             StartTimers();
         }
@@ -376,20 +392,20 @@ internal sealed class ChordNode
         if (_replicator.HasUnreplicatedEntries)
         {
             _replicator.HasUnreplicatedEntries = false;
-            _nextSync = _nextSync == Instant.DistantFuture ? Instant.DistantFuture : _context.Now;
+            _nextSyncAt = _nextSyncAt == Instant.DistantFuture ? Instant.DistantFuture : _context.Now;
         }
 
-        if (_lastRangeVersion != _range.Version || _lastMembershipVersion != _membership.Version)
+        if (_lastRangeVersion != _ownedRange.Version || _lastMembershipVersion != _membership.Version)
         {
-            _lastRangeVersion = _range.Version;
+            _lastRangeVersion = _ownedRange.Version;
             _lastMembershipVersion = _membership.Version;
-            _nextSync = _nextSync == Instant.DistantFuture ? Instant.DistantFuture : _context.Now;
+            _nextSyncAt = _nextSyncAt == Instant.DistantFuture ? Instant.DistantFuture : _context.Now;
             _router.RetryDeferred();
         }
 
         _protocol.FinishJoinIfSynced();
         _executor.RunReadyOperations();
-        _departure.Advance(_executor.IsWriting);
+        _leaveProtocol.Advance(_executor.HasWritesInFlight);
     }
 
     /// <summary>
@@ -399,9 +415,9 @@ internal sealed class ChordNode
     private void ClearStoreIfStale()
     {
         if (
-            _range.LeaseExpiresAt != Instant.DistantFuture
-            && _range.LeaseExpiresAt > Instant.DistantPast
-            && _range.LeaseExpiresAt + Options.MaxStaleness < _context.Now
+            _ownedRange.LeaseExpiresAt != Instant.DistantFuture
+            && _ownedRange.LeaseExpiresAt > Instant.DistantPast
+            && _ownedRange.LeaseExpiresAt + Options.MaxStoreStaleness < _context.Now
         )
         {
             _store.Clear();

@@ -17,7 +17,7 @@ internal sealed record ChordOptions(IdSpace IdSpace)
     public const int MaxConcurrentJoins = 256;
 
     /// <summary>Whether a key or a text is longer than any node takes.</summary>
-    public static bool IsTooLong(string key, string? text) =>
+    public static bool IsKeyOrTextTooLong(string key, string? text) =>
         Encoding.UTF8.GetByteCount(key) > MaxKeyBytes
         || (text is not null && Encoding.UTF8.GetByteCount(text) > MaxTextBytes);
 
@@ -42,7 +42,7 @@ internal sealed record ChordOptions(IdSpace IdSpace)
     public TimeSpan ResponseTimeout { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>How often a question is sent: 1 or more.</summary>
-    public int MaxAttempts { get; init; } = 2;
+    public int MaxRequestAttempts { get; init; } = 2;
 
     /// <summary>How long a node may serve its keys after its successor last agreed that they are its own.</summary>
     public TimeSpan LeaseDuration { get; init; } = TimeSpan.FromSeconds(2);
@@ -61,7 +61,7 @@ internal sealed record ChordOptions(IdSpace IdSpace)
     /// <summary>
     /// How long what a node holds may go without a comparison before it is forgotten: some of it may have been removed.
     /// </summary>
-    public TimeSpan MaxStaleness => TombstoneRetention / 2;
+    public TimeSpan MaxStoreStaleness => TombstoneRetention / 2;
 
     /// <summary>How much a node holds, in bytes of keys and texts; more is refused.</summary>
     public long MaxStoreBytes { get; init; } = 1L << 30;

@@ -30,7 +30,7 @@ internal sealed class ChordProtocol(
     RequestTracker requests,
     RoutingTable table,
     Membership membership,
-    KeyRange range,
+    OwnedKeyRange range,
     KeyStore store
 )
 {
@@ -38,7 +38,7 @@ internal sealed class ChordProtocol(
     private const int MaxNextHops = 4;
 
     /// <summary>How many lost addresses one call of <see cref="MergeRings"/> tries. Many of them are dead.</summary>
-    private const int AddressesPerMerge = 4;
+    private const int AddressesProbedPerRingMerge = 4;
 
     private int _nextFinger;
     private bool _isStabilizing;
@@ -112,7 +112,7 @@ internal sealed class ChordProtocol(
     public void Join(NodeRef seed)
     {
         membership.State = NodeState.Joining;
-        membership.LostAddresses.Add(seed.Address);
+        membership.ReconnectAddresses.Add(seed.Address);
         new IterativeLookup(context, requests, Self.Id, result =>
         {
             if (result.Owner is not { } successor || successor == Self)
@@ -121,13 +121,13 @@ internal sealed class ChordProtocol(
             }
             else if (successor.Id == Self.Id)
             {
-                OnJoinFailed($"the place {context.Options.IdSpace.Format(Self.Id)} is taken by {successor.Address}");
+                OnJoinFailed($"the place {context.Options.IdSpace.FormatId(Self.Id)} is taken by {successor.Address}");
             }
             else
             {
                 JoinAtSuccessor(successor);
             }
-        }).StartAt(seed.Address);
+        }).StartAtAddress(seed.Address);
     }
 
     private void JoinAtSuccessor(NodeRef successor) => GetNeighbors(successor, neighbors =>
@@ -142,11 +142,11 @@ internal sealed class ChordProtocol(
             }
             else
             {
-                CopyKeys(successor, neighbors, after: null);
+                CopyKeysFromSuccessor(successor, neighbors, after: null);
             }
         });
 
-    private void CopyKeys(NodeRef successor, NeighborsResponse neighbors, EntryName? after) =>
+    private void CopyKeysFromSuccessor(NodeRef successor, NeighborsResponse neighbors, EntryName? after) =>
         requests.Send(
             successor,
             requestId => new FetchRangeRequest(requestId, neighbors.RangeStart, Self.Id, after),
@@ -160,12 +160,12 @@ internal sealed class ChordProtocol(
 
                 foreach (var entry in page.Entries)
                 {
-                    store.Merge(entry, context.Now);
+                    store.MergeEntry(entry, context.Now);
                 }
 
                 if (page.HasMore && page.Entries.Count > 0)
                 {
-                    CopyKeys(successor, neighbors, page.Entries[^1].Name);
+                    CopyKeysFromSuccessor(successor, neighbors, page.Entries[^1].Name);
                 }
                 else if (membership.State == NodeState.Joining)
                 {
@@ -178,7 +178,7 @@ internal sealed class ChordProtocol(
     {
         membership.EnterRing(successor, neighbors);
         Notify();
-        if (table.Predecessor is { } predecessor && !membership.IsClassic(predecessor))
+        if (table.Predecessor is { } predecessor && !membership.IsClassicNode(predecessor))
         {
             // The predecessor would otherwise learn about this node only in its next periodic round.
             context.Send(predecessor, new SuccessorChangedMessage());
@@ -299,9 +299,9 @@ internal sealed class ChordProtocol(
 
         // The lease starts when the request is sent, so it ends here before it ends at the successor.
         var sentAt = context.Now;
-        if (membership.IsClassic(successor))
+        if (membership.IsClassicNode(successor))
         {
-            range.GrantLease(sentAt, successor);
+            range.OnLeaseGranted(sentAt, successor);
             return;
         }
 
@@ -329,18 +329,18 @@ internal sealed class ChordProtocol(
 
                 if (accepted == Self)
                 {
-                    membership.IsAccepted = true;
-                    range.GrantLease(sentAt, successor);
+                    membership.IsAcceptedBySuccessor = true;
+                    range.OnLeaseGranted(sentAt, successor);
                 }
                 else if (!context.Options.UsesRegistry)
                 {
-                    OnOtherNodeAccepted(accepted, successor);
+                    OnSuccessorHasOtherPredecessor(accepted, successor);
                 }
             }
         );
     }
 
-    private void OnOtherNodeAccepted(NodeRef other, NodeRef successor)
+    private void OnSuccessorHasOtherPredecessor(NodeRef other, NodeRef successor)
     {
         if (other.Id.IsBetween(Self.Id, successor.Id))
         {
@@ -473,8 +473,8 @@ internal sealed class ChordProtocol(
         if (
             membership.IsOnRing
             && table.Predecessor is { } predecessor
-            && !membership.MayHoldLease(predecessor)
-            && !membership.IsClassic(predecessor)
+            && !membership.PeerMayHoldLease(predecessor)
+            && !membership.IsClassicNode(predecessor)
         )
         {
             requests.Send(predecessor, requestId => new Ping(requestId), _ => { });
@@ -493,7 +493,7 @@ internal sealed class ChordProtocol(
             return;
         }
 
-        foreach (var address in membership.LostAddresses.Next(AddressesPerMerge))
+        foreach (var address in membership.ReconnectAddresses.GetNextRoundRobin(AddressesProbedPerRingMerge))
         {
             FindSuccessorViaAddress(address);
         }
@@ -507,11 +507,11 @@ internal sealed class ChordProtocol(
             // A response alone is not enough to forget the address. It may lead to a ring that is still separate.
             if (result.Owner == table.Successor)
             {
-                membership.LostAddresses.Remove(address);
+                membership.ReconnectAddresses.Remove(address);
             }
 
             AdoptSuccessorIfCloser(result.Owner);
-        }).StartAt(address);
+        }).StartAtAddress(address);
 
     /// <summary>Finds a new successor after every node of the successor list has failed.</summary>
     private void ReconnectThroughFingers()

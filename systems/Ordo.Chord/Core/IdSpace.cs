@@ -22,8 +22,8 @@ internal enum KeyHashAlgorithm
 /// <param name="Bits">
 /// m, 1 to 160, for 2^m places; at most 31 with <see cref="KeyHashAlgorithm.Adler32"/>, whose ids travel in 32 bits.
 /// </param>
-/// <param name="Hash">How keys are given their places.</param>
-internal sealed record IdSpace(int Bits, KeyHashAlgorithm Hash)
+/// <param name="HashAlgorithm">How keys are given their places.</param>
+internal sealed record IdSpace(int Bits, KeyHashAlgorithm HashAlgorithm)
 {
     /// <summary>The widest ring whose ids travel as signed 32-bit numbers in the classic protocol.</summary>
     public const int MaxClassicBits = 31;
@@ -31,12 +31,12 @@ internal sealed record IdSpace(int Bits, KeyHashAlgorithm Hash)
     /// <summary>From here on a place is shown by its first digits in hexadecimal.</summary>
     private const int MaxDecimalFormatBits = 32;
 
-    public static IdSpace Sha1 { get; } = new(RingId.Bits, KeyHashAlgorithm.Sha1);
+    public static IdSpace Sha1 { get; } = new(RingId.BitCount, KeyHashAlgorithm.Sha1);
 
     /// <summary>Where a key belongs: to the first node at this place or after it.</summary>
     public RingId HashKey(string key) =>
-        Hash == KeyHashAlgorithm.Adler32
-            ? FromNumber(Adler32.Compute(Encoding.UTF8.GetBytes(key)) & ((1L << Bits) - 1))
+        HashAlgorithm == KeyHashAlgorithm.Adler32
+            ? NumberToId(Adler32.Compute(Encoding.UTF8.GetBytes(key)) & ((1L << Bits) - 1))
             : ComputeSha1Id(Encoding.UTF8.GetBytes(key));
 
     /// <summary>
@@ -52,27 +52,27 @@ internal sealed record IdSpace(int Bits, KeyHashAlgorithm Hash)
         );
 
     /// <summary>The place of a number from 0 to 2^m − 1; larger numbers go round the ring.</summary>
-    public RingId FromNumber(BigInteger number) => RingId.FromNumber(number << (RingId.Bits - Bits));
+    public RingId NumberToId(BigInteger number) => RingId.FromNumber(number << (RingId.BitCount - Bits));
 
     /// <summary>The number of a place, 0 to 2^m − 1.</summary>
-    public BigInteger ToNumber(RingId id) => id.ToNumber() >> (RingId.Bits - Bits);
+    public BigInteger IdToNumber(RingId id) => id.ToNumber() >> (RingId.BitCount - Bits);
 
     /// <summary>
     /// Where the finger of a number begins: 2^<paramref name="index"/> places after the node. 0 ≤ index &lt; m.
     /// </summary>
-    public RingId GetFingerStart(RingId node, int index) => node + RingId.PowerOfTwo(RingId.Bits - Bits + index);
+    public RingId GetFingerStart(RingId node, int index) => node + RingId.PowerOfTwo(RingId.BitCount - Bits + index);
 
     /// <summary>
     /// The place for people: its number, or its first eight digits in hexadecimal where the number is long.
     /// </summary>
-    public string Format(RingId id) =>
-        Bits <= MaxDecimalFormatBits ? ToNumber(id).ToString(CultureInfo.InvariantCulture) : id.ToString()[..8];
+    public string FormatId(RingId id) =>
+        Bits <= MaxDecimalFormatBits ? IdToNumber(id).ToString(CultureInfo.InvariantCulture) : id.ToString()[..8];
 
     /// <summary>
     /// The place in the classic protocol: its number, or in a wider ring its topmost 31 bits, which keep the order.
     /// </summary>
     public int ToClassicId(RingId id) =>
-        Bits <= MaxClassicBits ? (int)ToNumber(id) : (int)(id.High >> (128 - MaxClassicBits));
+        Bits <= MaxClassicBits ? (int)IdToNumber(id) : (int)(id.HighBits >> (128 - MaxClassicBits));
 
     private RingId ComputeSha1Id(ReadOnlySpan<byte> bytes)
     {
@@ -84,6 +84,6 @@ internal sealed record IdSpace(int Bits, KeyHashAlgorithm Hash)
             BinaryPrimitives.ReadUInt128BigEndian(hash),
             BinaryPrimitives.ReadUInt32BigEndian(hash.AsSpan(16))
         );
-        return Bits == RingId.Bits ? id : FromNumber(ToNumber(id));
+        return Bits == RingId.BitCount ? id : NumberToId(IdToNumber(id));
     }
 }

@@ -13,10 +13,10 @@ internal sealed class RequestTracker(NodeContext context)
     private ulong _lastRequestId = context.Random.NextUInt64() >> 1; // Answers to an earlier life of this node find no question.
 
     /// <summary>Called with each node that did not answer, before the question ends.</summary>
-    public Action<NodeRef> OnUnresponsive { get; set; } = _ => { };
+    public Action<NodeRef> OnPeerUnresponsive { get; set; } = _ => { };
 
     /// <summary>Called with each node that is on no ring, before the question ends.</summary>
-    public Action<NodeRef> OnNotOnRing { get; set; } = _ => { };
+    public Action<NodeRef> OnPeerNotOnRing { get; set; } = _ => { };
 
     /// <summary>When the next question is to be sent again or given up; at the earliest.</summary>
     public Instant NextDeadline => _timeoutQueue.TryPeek(out var first) ? first.Due : Instant.DistantFuture;
@@ -25,7 +25,7 @@ internal sealed class RequestTracker(NodeContext context)
     /// <param name="createRequest">Makes the question with the number it gets.</param>
     /// <param name="callback">What follows: the reply, or null.</param>
     public void Send(NodeRef to, Func<ulong, RingRequest> createRequest, Action<RingResponse?> callback) =>
-        Start(
+        StartRequest(
             new PendingRequest(to, createRequest(++_lastRequestId), acceptsAnyNode: false, (_, response) =>
                 callback(response)
             )
@@ -39,7 +39,7 @@ internal sealed class RequestTracker(NodeContext context)
         Func<ulong, RingRequest> createRequest,
         Action<NodeRef, RingResponse?> callback
     ) =>
-        Start(
+        StartRequest(
             new PendingRequest(
                 NodeRef.FromAddress(address),
                 createRequest(++_lastRequestId),
@@ -58,10 +58,10 @@ internal sealed class RequestTracker(NodeContext context)
             return;
         }
 
-        if (response is NotOnRingResponse || (pending.To != from && !pending.AcceptsAnyNode))
+        if (response is NotOnRingResponse || (pending.To != from && !pending.AcceptsAnyNodeAtAddress))
         {
-            OnNotOnRing(pending.To);
-            OnUnresponsive(pending.To);
+            OnPeerNotOnRing(pending.To);
+            OnPeerUnresponsive(pending.To);
             pending.Callback(pending.To, null);
         }
         else
@@ -84,7 +84,7 @@ internal sealed class RequestTracker(NodeContext context)
 
         foreach (var requestId in _failedRequestIds.ToArray())
         {
-            Fail(requestId);
+            FailRequest(requestId);
         }
     }
 
@@ -99,18 +99,18 @@ internal sealed class RequestTracker(NodeContext context)
                 continue;
             }
 
-            if (pending.Attempts < context.Options.MaxAttempts)
+            if (pending.Attempts < context.Options.MaxRequestAttempts)
             {
                 SendAttempt(pending);
             }
             else
             {
-                Fail(first.RequestId);
+                FailRequest(first.RequestId);
             }
         }
     }
 
-    private void Start(PendingRequest pending)
+    private void StartRequest(PendingRequest pending)
     {
         _pending.Add(pending.Request.RequestId, pending);
         SendAttempt(pending);
@@ -123,11 +123,11 @@ internal sealed class RequestTracker(NodeContext context)
         context.Send(pending.To, pending.Request);
     }
 
-    private void Fail(ulong requestId)
+    private void FailRequest(ulong requestId)
     {
         if (_pending.Remove(requestId, out var pending))
         {
-            OnUnresponsive(pending.To);
+            OnPeerUnresponsive(pending.To);
             pending.Callback(pending.To, null);
         }
     }
@@ -141,7 +141,7 @@ internal sealed class RequestTracker(NodeContext context)
     {
         public NodeRef To => to;
 
-        public bool AcceptsAnyNode => acceptsAnyNode;
+        public bool AcceptsAnyNodeAtAddress => acceptsAnyNode;
 
         public RingRequest Request => request;
 

@@ -8,12 +8,12 @@ namespace Ordo.Chord.Core;
 /// A ring of fewer bits uses the topmost ones and leaves the others zero, so that the arithmetic is the same for every
 /// ring (<see cref="IdSpace"/> knows how many there are).
 /// </remarks>
-/// <param name="High">The upper 128 bits.</param>
-/// <param name="Low">The lower 32 bits.</param>
-internal readonly record struct RingId(UInt128 High, uint Low) : IComparable<RingId>
+/// <param name="HighBits">The upper 128 bits.</param>
+/// <param name="LowBits">The lower 32 bits.</param>
+internal readonly record struct RingId(UInt128 HighBits, uint LowBits) : IComparable<RingId>
 {
     /// <summary>How many bits a place has.</summary>
-    public const int Bits = 160;
+    public const int BitCount = 160;
 
     /// <summary>The place where the numbers begin again.</summary>
     public static RingId Zero => default;
@@ -33,26 +33,31 @@ internal readonly record struct RingId(UInt128 High, uint Low) : IComparable<Rin
     /// <summary>The sum, modulo 2¹⁶⁰.</summary>
     public static RingId operator +(RingId left, RingId right)
     {
-        var low = unchecked(left.Low + right.Low);
-        return new RingId(unchecked(left.High + right.High + (low < left.Low ? UInt128.One : UInt128.Zero)), low);
+        var low = unchecked(left.LowBits + right.LowBits);
+        return new RingId(
+            unchecked(left.HighBits + right.HighBits + (low < left.LowBits ? UInt128.One : UInt128.Zero)),
+            low
+        );
     }
 
     /// <summary>The way from the right place clockwise to the left one, modulo 2¹⁶⁰.</summary>
     public static RingId operator -(RingId left, RingId right) =>
         new(
-            unchecked(left.High - right.High - (left.Low < right.Low ? UInt128.One : UInt128.Zero)),
-            unchecked(left.Low - right.Low)
+            unchecked(left.HighBits - right.HighBits - (left.LowBits < right.LowBits ? UInt128.One : UInt128.Zero)),
+            unchecked(left.LowBits - right.LowBits)
         );
 
     /// <summary>The number divided by 2 to the power of <paramref name="bits"/>, 0 to 31.</summary>
     public static RingId operator >>(RingId id, int bits) =>
-        bits == 0 ? id : new RingId(id.High >> bits, (uint)((((ulong)(uint)id.High << 32) | id.Low) >> bits));
+        bits == 0
+            ? id
+            : new RingId(id.HighBits >> bits, (uint)((((ulong)(uint)id.HighBits << 32) | id.LowBits) >> bits));
 
     /// <summary>2 to the power of <paramref name="exponent"/>, 0 to 159.</summary>
     public static RingId PowerOfTwo(int exponent)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(exponent);
-        ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(exponent, Bits);
+        ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(exponent, BitCount);
         return exponent < 32 ? new RingId(0, 1u << exponent) : new RingId(UInt128.One << (exponent - 32), 0);
     }
 
@@ -67,15 +72,16 @@ internal readonly record struct RingId(UInt128 High, uint Low) : IComparable<Rin
     public bool IsBetween(RingId from, RingId to) => this != from && this != to && IsInRange(from, to);
 
     /// <summary>How far around the ring the place is, from 0 to 1.</summary>
-    public double RingFraction => (double)High / Math.Pow(2, 128);
+    public double RingFraction => (double)HighBits / Math.Pow(2, 128);
 
-    public int CompareTo(RingId other) => High != other.High ? High.CompareTo(other.High) : Low.CompareTo(other.Low);
+    public int CompareTo(RingId other) =>
+        HighBits != other.HighBits ? HighBits.CompareTo(other.HighBits) : LowBits.CompareTo(other.LowBits);
 
     /// <summary>All 160 bits in hexadecimal.</summary>
-    public override string ToString() => $"{High:x32}{Low:x8}";
+    public override string ToString() => $"{HighBits:x32}{LowBits:x8}";
 
     /// <summary>The 160 bits as a number.</summary>
-    internal BigInteger ToNumber() => ((BigInteger)High << 32) | Low;
+    internal BigInteger ToNumber() => ((BigInteger)HighBits << 32) | LowBits;
 
     /// <summary>The lower 160 bits of a number that is not negative.</summary>
     internal static RingId FromNumber(BigInteger number) =>
@@ -86,7 +92,7 @@ internal readonly record struct RingId(UInt128 High, uint Low) : IComparable<Rin
     {
         id = default;
         if (
-            text.Length != Bits / 4
+            text.Length != BitCount / 4
             || !UInt128.TryParse(
                 text.AsSpan(0, 32),
                 NumberStyles.AllowHexSpecifier,

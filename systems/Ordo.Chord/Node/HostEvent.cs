@@ -9,9 +9,13 @@ internal abstract record HostEvent;
 
 /// <summary>A message of another node.</summary>
 /// <param name="To">The node of this host that it is for.</param>
-/// <param name="Processed">Completes when the loop has it; null when nobody waits for that.</param>
-internal sealed record MessageReceived(NodeRef From, RingId To, RingMessage Message, TaskCompletionSource? Processed)
-    : HostEvent;
+/// <param name="ProcessedSignal">Completes when the loop has it; null when nobody waits for that.</param>
+internal sealed record MessageReceived(
+    NodeRef From,
+    RingId To,
+    RingMessage Message,
+    TaskCompletionSource? ProcessedSignal
+) : HostEvent;
 
 /// <summary>An operation of a client.</summary>
 internal sealed record OperationSubmitted(

@@ -38,10 +38,10 @@ internal sealed class NodeHost : IAsyncDisposable
     private readonly List<ChordNode> _nodes = [];
     private readonly DepartedNodeRanges _departedRanges = new();
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource _joined = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly PeerLinkPool _links;
-    private readonly ClassicForwarder _classicForwarder;
+    private readonly TaskCompletionSource _joinCompletion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _leaveCompletion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly PeerLinkPool _peerLinks;
+    private readonly ClassicProtocolForwarder _classicForwarder;
     private readonly TimeProvider _clock;
     private readonly ITimer _timer;
     private readonly Action<string> _print;
@@ -68,12 +68,14 @@ internal sealed class NodeHost : IAsyncDisposable
         _clock = clock;
         _print = print;
         _warn = warn;
-        _links = new PeerLinkPool(
-            GetRingName(options),
-            lostAddress => _ = PostAsync(new ConnectionLost(lostAddress)),
+        _peerLinks = new PeerLinkPool(
+            FormatRingSettings(options),
+            lostAddress => _ = PostEventAsync(new ConnectionLost(lostAddress)),
             warn
         );
-        _classicForwarder = new ClassicForwarder(options, envelope => _ = PostAsync(new EnvelopePosted(envelope)));
+        _classicForwarder = new ClassicProtocolForwarder(options, envelope =>
+            _ = PostEventAsync(new EnvelopePosted(envelope))
+        );
         _timer = clock.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
@@ -87,20 +89,20 @@ internal sealed class NodeHost : IAsyncDisposable
     public Task Completion => _completion.Task;
 
     /// <summary>Ends when all nodes have come onto their ring; cancelled when the loop ends before.</summary>
-    public Task JoinCompleted => _joined.Task;
+    public Task JoinCompleted => _joinCompletion.Task;
 
     /// <summary>Ends when all nodes have left their ring in order; cancelled when the loop ends before.</summary>
-    public Task LeaveCompleted => _left.Task;
+    public Task LeaveCompleted => _leaveCompletion.Task;
 
     /// <summary>How many times the loop has turned.</summary>
-    public long StepCount { get; private set; }
+    public long EventLoopStepCount { get; private set; }
 
     /// <summary>How many links to other addresses are open.</summary>
-    public int OpenLinkCount => _links.Count;
+    public int OpenLinkCount => _peerLinks.Count;
 
     /// <summary>What a node says of its ring: only those of the same kind speak to each other.</summary>
-    public static string GetRingName(ChordOptions options) =>
-        $"{options.IdSpace.Bits}/{(options.IdSpace.Hash == KeyHashAlgorithm.Sha1 ? "sha1" : "adler32")}/{options.ReplicationFactor}";
+    public static string FormatRingSettings(ChordOptions options) =>
+        $"{options.IdSpace.Bits}/{(options.IdSpace.HashAlgorithm == KeyHashAlgorithm.Sha1 ? "sha1" : "adler32")}/{options.ReplicationFactor}";
 
     public void Start(IEnumerable<ChordNode> nodes)
     {
@@ -110,7 +112,7 @@ internal sealed class NodeHost : IAsyncDisposable
 
     /// <summary>A client's operation.</summary>
     /// <exception cref="RpcException">UNAVAILABLE: the host has ended, and the operation was not begun.</exception>
-    public async Task<OperationOutcome> SubmitAsync(
+    public async Task<OperationOutcome> SubmitOperationAsync(
         OperationKind kind,
         string key,
         string? text,
@@ -118,19 +120,19 @@ internal sealed class NodeHost : IAsyncDisposable
     )
     {
         var completion = new TaskCompletionSource<OperationOutcome>(TaskCreationOptions.RunContinuationsAsynchronously);
-        await EnqueueAsync(new OperationSubmitted(kind, key, text, completion), cancellation);
+        await EnqueueEventAsync(new OperationSubmitted(kind, key, text, completion), cancellation);
         return await completion.Task.WaitAsync(cancellation);
     }
 
     /// <summary>Something that needs the machines, done by the loop.</summary>
     /// <exception cref="RpcException">UNAVAILABLE: the host has ended, and nothing was done.</exception>
-    public async Task<T> InvokeAsync<T>(
+    public async Task<T> InvokeOnEventLoopAsync<T>(
         Func<IReadOnlyList<ChordNode>, Instant, T> action,
         CancellationToken cancellation = default
     )
     {
         var completion = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        await EnqueueAsync(
+        await EnqueueEventAsync(
             new ActionPosted(
                 now => completion.SetResult(action(_nodes, now)),
                 () => completion.SetException(CreateStoppedError())
@@ -144,7 +146,7 @@ internal sealed class NodeHost : IAsyncDisposable
     /// Gives the one node of this host the place of its new id from a registry; what it held goes to its owners.
     /// </summary>
     public Task ChangeNodeIdAsync(NodeRef newSelf) =>
-        InvokeAsync(
+        InvokeOnEventLoopAsync(
             (_, now) =>
             {
                 var previous = _nodes[0];
@@ -153,7 +155,7 @@ internal sealed class NodeHost : IAsyncDisposable
                 var node = new ChordNode(
                     Options,
                     newSelf,
-                    new SeededRandom((ulong)newSelf.Id.High ^ (ulong)now.Microseconds)
+                    new SeededRandom((ulong)newSelf.Id.HighBits ^ (ulong)now.Microseconds)
                 );
                 node.ImportEntries(now, [.. previous.Store.GetAll()]);
                 _nodes[0] = node;
@@ -168,11 +170,16 @@ internal sealed class NodeHost : IAsyncDisposable
         IReadOnlyCollection<NodeRef> unreachable,
         CancellationToken cancellation
     ) =>
-        InvokeAsync(
+        InvokeOnEventLoopAsync(
             (nodes, now) =>
             {
-                _departedRanges.OnTableChanged(now, _classicForwarder.Table, _classicForwarder.ClassicAddresses, table);
-                _classicForwarder.UpdateTable(table, classicAddresses);
+                _departedRanges.OnRegistryTableChanged(
+                    now,
+                    _classicForwarder.RegistryView,
+                    _classicForwarder.ClassicAddresses,
+                    table
+                );
+                _classicForwarder.UpdateRegistryView(table, classicAddresses);
                 nodes[0].ApplyRegistryTable(now, table.Predecessor, table.OtherNodes, classicAddresses, unreachable);
                 return true;
             },
@@ -191,12 +198,12 @@ internal sealed class NodeHost : IAsyncDisposable
             int.TryParse(key, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             && number < 1L << Math.Min(Options.IdSpace.Bits, IdSpace.MaxClassicBits);
         return isNumber && Options.UsesRegistry
-            ? await InvokeAsync(
+            ? await InvokeOnEventLoopAsync(
                 (nodes, now) =>
                     ImportFromDepartedNode(
                         nodes[0],
                         now,
-                        new EntryName(Options.IdSpace.FromNumber(number), null),
+                        new EntryName(Options.IdSpace.NumberToId(number), null),
                         text
                     ),
                 cancellation
@@ -206,7 +213,7 @@ internal sealed class NodeHost : IAsyncDisposable
 
     /// <summary>Begins to leave the ring; <see cref="LeaveCompleted"/> says when it is done.</summary>
     public Task LeaveAsync() =>
-        InvokeAsync(
+        InvokeOnEventLoopAsync(
             (nodes, now) =>
             {
                 foreach (var node in nodes)
@@ -231,7 +238,7 @@ internal sealed class NodeHost : IAsyncDisposable
     )
     {
         var processed = isLarge ? new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously) : null;
-        await EnqueueAsync(new MessageReceived(from, to, message, processed), cancellation);
+        await EnqueueEventAsync(new MessageReceived(from, to, message, processed), cancellation);
         if (processed is not null)
         {
             await processed.Task.WaitAsync(cancellation);
@@ -243,14 +250,14 @@ internal sealed class NodeHost : IAsyncDisposable
         _events.Writer.TryComplete();
         await _runTask;
         await _timer.DisposeAsync();
-        await _links.DisposeAsync();
+        await _peerLinks.DisposeAsync();
         _classicForwarder.Dispose();
     }
 
     private static RpcException CreateStoppedError() =>
         new(new Status(StatusCode.Unavailable, "this node is ending: ask another one"));
 
-    private async ValueTask EnqueueAsync(HostEvent hostEvent, CancellationToken cancellation)
+    private async ValueTask EnqueueEventAsync(HostEvent hostEvent, CancellationToken cancellation)
     {
         try
         {
@@ -263,7 +270,7 @@ internal sealed class NodeHost : IAsyncDisposable
     }
 
     /// <summary>Has the loop take something that nobody waits for.</summary>
-    private async Task PostAsync(HostEvent hostEvent)
+    private async Task PostEventAsync(HostEvent hostEvent)
     {
         try
         {
@@ -287,7 +294,7 @@ internal sealed class NodeHost : IAsyncDisposable
         {
             do
             {
-                RunStep();
+                RunEventLoopStep();
             } while (await _events.Reader.WaitToReadAsync());
             _completion.SetResult();
         }
@@ -306,7 +313,11 @@ internal sealed class NodeHost : IAsyncDisposable
 
     private bool? ImportFromDepartedNode(ChordNode node, Instant now, EntryName name, string text)
     {
-        if (!_departedRanges.Covers(now, name.KeyId) || !node.Range.Owns(name.KeyId) || node.State != NodeState.Member)
+        if (
+            !_departedRanges.CoversKeyId(now, name.KeyId)
+            || !node.OwnedRange.Owns(name.KeyId)
+            || node.State != NodeState.Member
+        )
         {
             return null;
         }
@@ -317,7 +328,7 @@ internal sealed class NodeHost : IAsyncDisposable
             return false;
         }
 
-        PrintSave(OperationKind.PutIfAbsent, Options.IdSpace.Format(name.KeyId));
+        PrintIfSaveOperation(OperationKind.PutIfAbsent, Options.IdSpace.FormatId(name.KeyId));
         node.ImportEntries(
             now,
             [
@@ -326,7 +337,7 @@ internal sealed class NodeHost : IAsyncDisposable
                     name,
                     text,
                     (ulong)Random.Shared.NextInt64() | 1,
-                    node.Store.MaxPurgedCounter
+                    node.Store.MaxPurgedVersionCounter
                 ),
             ]
         );
@@ -336,15 +347,15 @@ internal sealed class NodeHost : IAsyncDisposable
     /// <summary>Nobody waits for a loop that has ended.</summary>
     private void AbandonPendingWork()
     {
-        _joined.TrySetCanceled();
-        _left.TrySetCanceled();
+        _joinCompletion.TrySetCanceled();
+        _leaveCompletion.TrySetCanceled();
         FailPendingOperations();
         while (_events.Reader.TryRead(out var hostEvent))
         {
             switch (hostEvent)
             {
                 case MessageReceived received:
-                    received.Processed?.SetResult();
+                    received.ProcessedSignal?.SetResult();
                     break;
                 case OperationSubmitted submitted:
                     submitted.Completion.SetException(CreateStoppedError());
@@ -377,10 +388,10 @@ internal sealed class NodeHost : IAsyncDisposable
         _pendingOperations.Clear();
     }
 
-    private void RunStep()
+    private void RunEventLoopStep()
     {
         var now = Now();
-        StepCount++;
+        EventLoopStepCount++;
         for (var count = 0; count < MaxEventsPerStep && _events.Reader.TryRead(out var hostEvent); count++)
         {
             // What waited here while the process stood still is judged by the time at which it is taken up.
@@ -390,7 +401,7 @@ internal sealed class NodeHost : IAsyncDisposable
 
         foreach (var node in _nodes)
         {
-            if (node.NextTick <= now)
+            if (node.NextTickAt <= now)
             {
                 node.Tick(now);
             }
@@ -417,11 +428,11 @@ internal sealed class NodeHost : IAsyncDisposable
     /// <summary>Tells those who wait for all nodes to have come or gone, and what keeps them from coming.</summary>
     private void UpdateJoinAndLeaveStatus()
     {
-        if (!_joined.Task.IsCompleted)
+        if (!_joinCompletion.Task.IsCompleted)
         {
             if (_nodes.TrueForAll(node => node.State == NodeState.Member))
             {
-                _joined.SetResult();
+                _joinCompletion.SetResult();
             }
             else if (_nodes.Find(node => node.JoinError is not null)?.JoinError is { } error)
             {
@@ -429,9 +440,9 @@ internal sealed class NodeHost : IAsyncDisposable
             }
         }
 
-        if (!_left.Task.IsCompleted && _nodes.TrueForAll(node => node.State == NodeState.Left))
+        if (!_leaveCompletion.Task.IsCompleted && _nodes.TrueForAll(node => node.State == NodeState.Left))
         {
-            _left.SetResult();
+            _leaveCompletion.SetResult();
         }
     }
 
@@ -440,13 +451,13 @@ internal sealed class NodeHost : IAsyncDisposable
         switch (hostEvent)
         {
             case MessageReceived received:
-                PrintSave((received.Message as Operation)?.Kind, (received.Message as Operation)?.Key);
+                PrintIfSaveOperation((received.Message as Operation)?.Kind, (received.Message as Operation)?.Key);
                 DispatchMessage(received.From, received.To, received.Message, now);
-                received.Processed?.SetResult();
+                received.ProcessedSignal?.SetResult();
                 break;
             case OperationSubmitted submitted:
-                PrintSave(submitted.Kind, submitted.Key);
-                Submit(submitted, now);
+                PrintIfSaveOperation(submitted.Kind, submitted.Key);
+                SubmitOperation(submitted, now);
                 break;
             case EnvelopePosted { Envelope: var envelope }:
                 // Another node takes from this one what this one says in its own name.
@@ -465,15 +476,15 @@ internal sealed class NodeHost : IAsyncDisposable
         }
     }
 
-    private void Submit(OperationSubmitted submitted, Instant now)
+    private void SubmitOperation(OperationSubmitted submitted, Instant now)
     {
         var node = FindClosestPrecedingNode(Options.IdSpace.HashKey(submitted.Key));
-        var requestId = node.Submit(now, submitted.Kind, submitted.Key, submitted.Text);
+        var requestId = node.SubmitOperation(now, submitted.Kind, submitted.Key, submitted.Text);
         _pendingOperations.Add((node.Self.Id, requestId), submitted);
     }
 
     /// <summary>Each node that a request to save passes says so.</summary>
-    private void PrintSave(OperationKind? kind, string? key)
+    private void PrintIfSaveOperation(OperationKind? kind, string? key)
     {
         if (kind is OperationKind.PutIfAbsent or OperationKind.Put)
         {
@@ -498,7 +509,7 @@ internal sealed class NodeHost : IAsyncDisposable
 
     private void DispatchMessage(NodeRef from, RingId to, RingMessage message, Instant now)
     {
-        if (FindReceiver(to, message) is { } node)
+        if (FindTargetNode(to, message) is { } node)
         {
             node.Receive(now, from, message);
             return;
@@ -514,7 +525,7 @@ internal sealed class NodeHost : IAsyncDisposable
     /// The node that a message is for; place zero, if no node's own, is any on the ring, for who knows only the
     /// address.
     /// </summary>
-    private ChordNode? FindReceiver(RingId to, RingMessage message)
+    private ChordNode? FindTargetNode(RingId to, RingMessage message)
     {
         var exact = _nodes.Find(node => node.Self.Id == to);
         var acceptsAnyNode = to == RingId.Zero && message is RingRequest && exact is not { State: NodeState.Member };
@@ -570,7 +581,7 @@ internal sealed class NodeHost : IAsyncDisposable
         }
         else
         {
-            _links.Send(envelope);
+            _peerLinks.Send(envelope);
         }
     }
 
@@ -579,7 +590,7 @@ internal sealed class NodeHost : IAsyncDisposable
         var due = Instant.DistantFuture;
         foreach (var node in _nodes)
         {
-            due = Instant.Min(due, node.NextTick);
+            due = Instant.Min(due, node.NextTickAt);
         }
 
         if (due != _timerDue || _timerFired)

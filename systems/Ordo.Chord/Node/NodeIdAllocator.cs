@@ -51,7 +51,7 @@ internal static class NodeIdAllocator
         return Enumerable
             .Range(0, size)
             .Select(number => space.HashNodeAddress(address, number))
-            .Concat(Enumerable.Range(0, size).Select(number => space.FromNumber(number)));
+            .Concat(Enumerable.Range(0, size).Select(number => space.NumberToId(number)));
     }
 
     /// <summary>

@@ -22,17 +22,21 @@ internal sealed class NodeServer : IAsyncDisposable
     /// How long the port stays open after the node has left. A neighbor that sees the connection close before the
     /// node's last response arrives would have to assume that its own handover failed.
     /// </summary>
-    private static readonly TimeSpan LingerTime = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan LingerAfterLeave = TimeSpan.FromMilliseconds(200);
 
     private readonly NodeServerOptions _options;
     private readonly LinePrinter _printer;
     private readonly Action<string> _warn;
-    private readonly TaskCompletionSource<NodeHost> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource<NodeHost> _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<NodeHost> _hostStarted = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
+    private readonly TaskCompletionSource<NodeHost> _hostReady = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
     private readonly CancellationTokenSource _stop = new();
     private readonly KestrelHost _grpcHost;
-    private readonly PeerProtocolDetector _peerDetector;
-    private readonly RegistryClient? _registry;
+    private readonly PeerProtocolDetector _protocolDetector;
+    private readonly RegistryClient? _registryClient;
     private NodeHost? _host;
     private Task _registryPollTask = Task.CompletedTask;
     private RingCrawler? _crawler;
@@ -42,15 +46,18 @@ internal sealed class NodeServer : IAsyncDisposable
     {
         _options = options;
         _warn = warn;
-        _peerDetector = new PeerProtocolDetector(options.TimeProvider);
-        _registry = options.RegistryAddress is { } registry
-            ? new RegistryClient(registry, options.Address, _peerDetector, warn)
+        _protocolDetector = new PeerProtocolDetector(options.TimeProvider);
+        _registryClient = options.RegistryAddress is { } registry
+            ? new RegistryClient(registry, options.Address, _protocolDetector, warn)
             : null;
         _grpcHost = ChordListener.Create(options.Address);
-        _grpcHost.AddGrpcService(new ClassicNodeService(_ready.Task, RefreshTableAsync), ChordListener.MaxMessageBytes);
-        _grpcHost.AddGrpcService(new NodeFacadeService(_ready.Task), ChordListener.MaxMessageBytes);
-        _grpcHost.AddGrpcService(new ChordService(_ready.Task), ChordListener.MaxMessageBytes);
-        _grpcHost.AddGrpcService(new RingService(_started.Task, _grpcHost.Stopping), ChordListener.MaxMessageBytes);
+        _grpcHost.AddGrpcService(
+            new ClassicNodeService(_hostReady.Task, RefreshRegistryTableAsync),
+            ChordListener.MaxMessageBytes
+        );
+        _grpcHost.AddGrpcService(new NodeFacadeService(_hostReady.Task), ChordListener.MaxMessageBytes);
+        _grpcHost.AddGrpcService(new ChordService(_hostReady.Task), ChordListener.MaxMessageBytes);
+        _grpcHost.AddGrpcService(new RingService(_hostStarted.Task, _grpcHost.Stopping), ChordListener.MaxMessageBytes);
         _printer = new LinePrinter(output);
     }
 
@@ -101,26 +108,26 @@ internal sealed class NodeServer : IAsyncDisposable
     {
         await _stop.CancelAsync();
         await _registryPollTask;
-        if (_registry is not null)
+        if (_registryClient is not null)
         {
             // A node that registered since the last poll may be the only one that stays.
-            await _registry.RefreshAsync(Host, null, CancellationToken.None);
+            await _registryClient.RefreshTableAsync(Host, null, CancellationToken.None);
         }
 
         await Host.LeaveAsync();
         await await Task.WhenAny(Host.Completion, Host.LeaveCompleted);
-        var error = await Host.InvokeAsync(
+        var error = await Host.InvokeOnEventLoopAsync(
             (nodes, _) => nodes.Select(node => node.LeaveError).FirstOrDefault(error => error is not null)
         );
-        if (_registry is not null)
+        if (_registryClient is not null)
         {
-            await _registry.DeregisterAsync();
-            error ??= await new ClassicKeyHandover(Host, _peerDetector, _warn).HandOverAsync();
+            await _registryClient.DeregisterAsync();
+            error ??= await new ClassicKeyHandover(Host, _protocolDetector, _warn).HandOverKeysAsync();
         }
 
-        await Task.Delay(LingerTime);
+        await Task.Delay(LingerAfterLeave);
         await _grpcHost.StopAsync();
-        _printer.Print(ClassicMessages.ShuttingDown);
+        _printer.Print(ClassicProtocolStrings.ShuttingDown);
         if (error is not null)
         {
             throw new CommandException(
@@ -132,8 +139,8 @@ internal sealed class NodeServer : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        _started.TrySetException(CreateStoppingError());
-        _ready.TrySetException(CreateStoppingError());
+        _hostStarted.TrySetException(CreateStoppingError());
+        _hostReady.TrySetException(CreateStoppingError());
         await _stop.CancelAsync();
         await _registryPollTask;
         await (_webHost?.DisposeAsync() ?? ValueTask.CompletedTask);
@@ -141,7 +148,7 @@ internal sealed class NodeServer : IAsyncDisposable
         await _grpcHost.StopAsync();
         await _grpcHost.DisposeAsync();
         await (_host?.DisposeAsync() ?? ValueTask.CompletedTask);
-        _registry?.Dispose();
+        _registryClient?.Dispose();
         await _printer.DisposeAsync();
         _stop.Dispose();
     }
@@ -165,24 +172,24 @@ internal sealed class NodeServer : IAsyncDisposable
 
     private async Task JoinAsync(CancellationToken cancellation)
     {
-        if (_registry is null)
+        if (_registryClient is null)
         {
             await JoinWithoutRegistryAsync(cancellation);
         }
         else
         {
-            await JoinWithRegistryAsync(_registry, cancellation);
+            await JoinWithRegistryAsync(_registryClient, cancellation);
         }
 
-        _ready.SetResult(Host);
-        _printer.Print(await Host.InvokeAsync((nodes, _) => FormatStatusLine(nodes[0]), cancellation));
+        _hostReady.SetResult(Host);
+        _printer.Print(await Host.InvokeOnEventLoopAsync((nodes, _) => FormatStatusLine(nodes[0]), cancellation));
     }
 
     private async Task JoinWithoutRegistryAsync(CancellationToken cancellation)
     {
         var chordOptions = _options.ToChordOptions(new IdSpace(_options.IdBits, KeyHashAlgorithm.Sha1));
         var seed = _options.SeedAddress is { } other
-            ? await SeedResolver.ResolveAsync(other, NodeHost.GetRingName(chordOptions), _warn, cancellation)
+            ? await SeedNodeResolver.ResolveAsync(other, NodeHost.FormatRingSettings(chordOptions), _warn, cancellation)
             : null;
         var ids = await NodeIdAllocator.AllocateAsync(
             chordOptions.IdSpace,
@@ -193,13 +200,13 @@ internal sealed class NodeServer : IAsyncDisposable
         );
         var nodes = ids.ConvertAll(id => CreateNode(chordOptions, id));
         var host = StartHost(chordOptions, nodes);
-        _started.SetResult(host);
-        await host.InvokeAsync(
+        _hostStarted.SetResult(host);
+        await host.InvokeOnEventLoopAsync(
             (_, now) =>
             {
                 foreach (var node in nodes)
                 {
-                    CreateOrJoin(node, now, node == nodes[0] ? seed : seed ?? nodes[0].Self);
+                    CreateOrJoinRing(node, now, node == nodes[0] ? seed : seed ?? nodes[0].Self);
                 }
 
                 return true;
@@ -217,16 +224,16 @@ internal sealed class NodeServer : IAsyncDisposable
             var chordOptions = _options.ToChordOptions(new IdSpace(bits, KeyHashAlgorithm.Adler32));
             var host = StartHost(
                 chordOptions,
-                [CreateNode(chordOptions, chordOptions.IdSpace.FromNumber(registry.NodeId))]
+                [CreateNode(chordOptions, chordOptions.IdSpace.NumberToId(registry.NodeId))]
             );
-            await registry.RefreshAsync(host, null, cancellation);
+            await registry.RefreshTableAsync(host, null, cancellation);
 
             // Others see it in the table already. What they say waits until it has its place: a node that says it has
             // none is not asked again for a while.
-            _started.SetResult(host);
-            _registryPollTask = registry.PollAsync(host, _stop.Token);
+            _hostStarted.SetResult(host);
+            _registryPollTask = registry.PollTableAsync(host, _stop.Token);
             await WaitUntilJoinedAsync(host, cancellation);
-            await new ClassicKeyHandover(host, _peerDetector, _warn).TakeOverAsync(cancellation);
+            await new ClassicKeyHandover(host, _protocolDetector, _warn).TakeOverKeysAsync(cancellation);
         }
         catch (OperationCanceledException)
         {
@@ -240,11 +247,11 @@ internal sealed class NodeServer : IAsyncDisposable
     private static async Task WaitUntilJoinedAsync(NodeHost host, CancellationToken cancellation) =>
         await await Task.WhenAny(host.JoinCompleted, host.Completion).WaitAsync(cancellation);
 
-    private static void CreateOrJoin(ChordNode node, Instant now, NodeRef? seed)
+    private static void CreateOrJoinRing(ChordNode node, Instant now, NodeRef? seed)
     {
         if (seed is null)
         {
-            node.Create(now);
+            node.CreateRing(now);
         }
         else
         {
@@ -266,12 +273,12 @@ internal sealed class NodeServer : IAsyncDisposable
             new SeededRandom(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))))
         );
 
-    private Task RefreshTableAsync(int requestedId, CancellationToken cancellation) =>
-        _registry?.RefreshAsync(Host, requestedId, cancellation) ?? Task.CompletedTask;
+    private Task RefreshRegistryTableAsync(int requestedId, CancellationToken cancellation) =>
+        _registryClient?.RefreshTableAsync(Host, requestedId, cancellation) ?? Task.CompletedTask;
 
     private static string FormatStatusLine(ChordNode node)
     {
         var space = node.Options.IdSpace;
-        return $"predecessor = {space.Format((node.Table.Predecessor ?? node.Self).Id)}, my id = {space.Format(node.Self.Id)}, successor = {space.Format(node.Table.Successor.Id)}";
+        return $"predecessor = {space.FormatId((node.RoutingTable.Predecessor ?? node.Self).Id)}, my id = {space.FormatId(node.Self.Id)}, successor = {space.FormatId(node.RoutingTable.Successor.Id)}";
     }
 }

@@ -14,7 +14,7 @@ internal sealed record NodeServerOptions(HostAndPort Address)
     public HostAndPort? SeedAddress { get; init; }
 
     /// <summary>m, in a ring without a registry: 1 to 160.</summary>
-    public int IdBits { get; init; } = RingId.Bits;
+    public int IdBits { get; init; } = RingId.BitCount;
 
     public int ReplicationFactor { get; init; } = 3;
 

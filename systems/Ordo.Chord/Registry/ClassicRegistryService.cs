@@ -18,18 +18,18 @@ internal sealed class ClassicRegistryService(RegistryTableManager tableManager) 
         }
 
         return Task.FromResult(
-            ApplyChange(() => tableManager.Register(address)) is { } node
-                ? new register_output { Id = node.Id, M = $"{tableManager.Table.Bits}" }
-                : new register_output { Id = ClassicMessages.NoId, M = ClassicMessages.RingFull }
+            ApplyTableChange(() => tableManager.RegisterNode(address)) is { } node
+                ? new register_output { Id = node.Id, M = $"{tableManager.Table.IdBits}" }
+                : new register_output { Id = ClassicProtocolStrings.NoNodeId, M = ClassicProtocolStrings.RingFull }
         );
     }
 
     public override Task<deregister_output> deregister(deregister_input request, ServerCallContext context)
     {
-        var removed = ApplyChange(() => tableManager.Remove(request.Id));
+        var removed = ApplyTableChange(() => tableManager.RemoveNode(request.Id));
         var message = removed
-            ? ClassicMessages.FormatDeregistered(request.Id)
-            : ClassicMessages.FormatNodeNotFound(request.Id);
+            ? ClassicProtocolStrings.FormatDeregistered(request.Id)
+            : ClassicProtocolStrings.FormatNodeNotFound(request.Id);
         return Task.FromResult(new deregister_output { State = removed, Message = message });
     }
 
@@ -37,7 +37,9 @@ internal sealed class ClassicRegistryService(RegistryTableManager tableManager) 
     {
         var table = tableManager.Table;
         var node = table.Find(request.Id)
-            ?? throw new RpcException(new Status(StatusCode.NotFound, ClassicMessages.FormatNodeNotFound(request.Id)));
+            ?? throw new RpcException(
+                new Status(StatusCode.NotFound, ClassicProtocolStrings.FormatNodeNotFound(request.Id))
+            );
         var fingers = table.GetFingers(node).Select(FormatEntry);
         return Task.FromResult(
             new pft_output { Predecessor = table.GetPredecessor(node).Id, FingerTable = { fingers } }
@@ -50,27 +52,27 @@ internal sealed class ClassicRegistryService(RegistryTableManager tableManager) 
     public override Task<connection_type_output> connection_type(
         connection_type_input request,
         ServerCallContext context
-    ) => Task.FromResult(new connection_type_output { Type = ClassicMessages.RegistryType });
+    ) => Task.FromResult(new connection_type_output { Type = ClassicProtocolStrings.RegistryConnectionType });
 
     public override Task<save_output> save(save_input request, ServerCallContext context) =>
-        throw CreateNodeOnlyError("save");
+        throw CreateNodeOnlyMethodError("save");
 
     public override Task<remove_output> remove(remove_input request, ServerCallContext context) =>
-        throw CreateNodeOnlyError("remove");
+        throw CreateNodeOnlyMethodError("remove");
 
     public override Task<find_output> find(find_input request, ServerCallContext context) =>
-        throw CreateNodeOnlyError("find");
+        throw CreateNodeOnlyMethodError("find");
 
     public override Task<deligate_output> deligate_ids(deligate_input request, ServerCallContext context) =>
-        throw CreateNodeOnlyError("deligate_ids");
+        throw CreateNodeOnlyMethodError("deligate_ids");
 
     public override Task<gft_output> get_finger_table(gft_input request, ServerCallContext context) =>
-        throw CreateNodeOnlyError("get_finger_table");
+        throw CreateNodeOnlyMethodError("get_finger_table");
 
-    private static RpcException CreateNodeOnlyError(string method) =>
+    private static RpcException CreateNodeOnlyMethodError(string method) =>
         new(new Status(StatusCode.Unimplemented, $"This is the registry: {method} is for a node."));
 
-    private static T ApplyChange<T>(Func<T> change)
+    private static T ApplyTableChange<T>(Func<T> change)
     {
         try
         {

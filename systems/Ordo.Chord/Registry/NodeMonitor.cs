@@ -23,7 +23,7 @@ internal sealed class NodeMonitor(
     private readonly FailureDetector _detector = new(options);
 
     // Touched by the loop alone, in which every probe begins.
-    private readonly Dictionary<string, ClassicClient> _peers = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, ClassicProtocolClient> _peers = new(StringComparer.Ordinal);
     private RegistryTable? _lastPrunedTable;
 
     /// <summary>Runs until it is cancelled.</summary>
@@ -61,7 +61,7 @@ internal sealed class NodeMonitor(
 
     /// <summary>Asks a node who it is.</summary>
     /// <exception cref="OperationCanceledException"><paramref name="stop"/> fired.</exception>
-    internal static async Task<ProbeOutcome> ProbeAsync(ClassicClient peer, CancellationToken stop)
+    internal static async Task<ProbeOutcome> ProbeAsync(ClassicProtocolClient peer, CancellationToken stop)
     {
         try
         {
@@ -82,7 +82,7 @@ internal sealed class NodeMonitor(
     {
         lock (_lock)
         {
-            _detector.UpdateTable(tableManager.Table, Now());
+            _detector.UpdateRegistryTable(tableManager.Table, Now());
             return _detector.StartDueProbes(Now());
         }
     }
@@ -100,7 +100,7 @@ internal sealed class NodeMonitor(
                 deathReason = _detector.CompleteProbe(node, outcome, Now());
             }
 
-            if (deathReason is not null && tableManager.Remove(node))
+            if (deathReason is not null && tableManager.RemoveNode(node))
             {
                 log($"node {node.Id} at {node.Address} is out of the ring: {deathReason}.");
             }
@@ -115,7 +115,7 @@ internal sealed class NodeMonitor(
         }
     }
 
-    private ClassicClient? GetOrCreatePeer(string address)
+    private ClassicProtocolClient? GetOrCreatePeer(string address)
     {
         if (_peers.TryGetValue(address, out var existing))
         {
@@ -123,7 +123,7 @@ internal sealed class NodeMonitor(
         }
 
         return HostAndPort.TryParse(address, out var parsed)
-            ? _peers[address] = new ClassicClient(parsed, options.ResponseTimeout)
+            ? _peers[address] = new ClassicProtocolClient(parsed, options.ResponseTimeout)
             : null;
     }
 

@@ -27,5 +27,5 @@ internal sealed class RegistryFacadeService(RegistryTableManager tableManager)
     }
 
     public override Task<ConnectResponse> connect(Empty request, ServerCallContext context) =>
-        Task.FromResult(new ConnectResponse { Type = ClassicMessages.FacadeRegistryType });
+        Task.FromResult(new ConnectResponse { Type = ClassicProtocolStrings.FacadeRegistryConnectionType });
 }

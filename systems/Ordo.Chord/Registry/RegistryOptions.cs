@@ -4,8 +4,8 @@ using Ordo.CommandLine;
 namespace Ordo.Chord.Registry;
 
 /// <summary>What a registry is told at its start.</summary>
-/// <param name="Bits">m: the ring has 2^m places; 1 to 31.</param>
-internal sealed record RegistryOptions(HostAndPort Address, int Bits, string DataDirectory)
+/// <param name="IdBits">m: the ring has 2^m places; 1 to 31.</param>
+internal sealed record RegistryOptions(HostAndPort Address, int IdBits, string DataDirectory)
 {
     /// <summary>
     /// Whether a table without living nodes is forgotten at the start, so that ids begin anew. Default false.

@@ -27,7 +27,7 @@ internal sealed class RegistryTableFile(IDisk disk)
             return null;
         }
 
-        using var file = disk.Open(FileName, FileAccess.Read);
+        using var file = disk.OpenFile(FileName, FileAccess.Read);
         var bytes = new byte[Math.Min(file.Length, MaxBytes)];
         var read = file.Read(0, bytes);
         return RegistryTableCodec.TryDecode(bytes.AsSpan(0, read), out var error)
@@ -42,14 +42,14 @@ internal sealed class RegistryTableFile(IDisk disk)
     /// </exception>
     public void Save(RegistryTable table)
     {
-        disk.Delete(TempFileName);
-        using (var file = disk.Create(TempFileName))
+        disk.DeleteFile(TempFileName);
+        using (var file = disk.CreateFile(TempFileName))
         {
             file.Write(0, RegistryTableCodec.Encode(table));
             file.Flush();
         }
 
-        disk.Rename(TempFileName, FileName);
+        disk.RenameFile(TempFileName, FileName);
         disk.FlushDirectory();
     }
 }

@@ -18,21 +18,21 @@ internal static class RegistryTableLoader
         var stored = Load(file, options.DataDirectory);
         if (stored is null || stored.Nodes.Count == 0)
         {
-            return stored is { } empty && empty.Bits == options.Bits && !options.ResetIfAllNodesDead
+            return stored is { } empty && empty.IdBits == options.IdBits && !options.ResetIfAllNodesDead
                 ? empty
-                : RegistryTable.CreateEmpty(options.Bits);
+                : RegistryTable.CreateEmpty(options.IdBits);
         }
 
         if (options.ResetIfAllNodesDead && !await IsAnyNodeAliveAsync(stored, options.DetectorOptions))
         {
             log($"no node of the ring in '{options.DataDirectory}' answers: a new ring begins.");
-            return RegistryTable.CreateEmpty(options.Bits);
+            return RegistryTable.CreateEmpty(options.IdBits);
         }
 
-        return stored.Bits == options.Bits
+        return stored.IdBits == options.IdBits
             ? stored
             : throw new CommandException(
-                $"'{options.DataDirectory}' holds a ring of m = {stored.Bits}: start the registry with {stored.Bits}, or give another directory with --data."
+                $"'{options.DataDirectory}' holds a ring of m = {stored.IdBits}: start the registry with {stored.IdBits}, or give another directory with --data."
             );
     }
 
@@ -89,7 +89,7 @@ internal static class RegistryTableLoader
             return false;
         }
 
-        using var peer = new ClassicClient(parsed, timeout);
+        using var peer = new ClassicProtocolClient(parsed, timeout);
         return await NodeMonitor.ProbeAsync(peer, cancellation) is ProbeOutcome.Identified identified
             && ids.Contains(identified.Id);
     }

@@ -15,7 +15,7 @@ namespace Ordo.Chord.Registry;
 internal sealed class RegistryTableManager(RegistryTable table, RegistryTableFile file, Action<string> print)
 {
     private readonly Lock _lock = new();
-    private NodeIdGenerator _idGenerator = NodeIdGenerator.FromPosition(table.Bits, table.IdGeneratorPosition);
+    private NodeIdGenerator _idGenerator = NodeIdGenerator.FromPosition(table.IdBits, table.IdGeneratorPosition);
     private volatile RegistryTable _table = table;
 
     public RegistryTable Table => _table;
@@ -23,7 +23,7 @@ internal sealed class RegistryTableManager(RegistryTable table, RegistryTableFil
     /// <summary>Adds a node and says so.</summary>
     /// <returns>The node; null when the table is full.</returns>
     /// <exception cref="IOException">The table cannot be written; nothing has changed.</exception>
-    public RegisteredNode? Register(HostAndPort address)
+    public RegisteredNode? RegisterNode(HostAndPort address)
     {
         lock (_lock)
         {
@@ -41,13 +41,17 @@ internal sealed class RegistryTableManager(RegistryTable table, RegistryTableFil
             }
             catch (IOException)
             {
-                _idGenerator = NodeIdGenerator.FromPosition(_table.Bits, _table.IdGeneratorPosition);
+                _idGenerator = NodeIdGenerator.FromPosition(_table.IdBits, _table.IdGeneratorPosition);
                 throw;
             }
 
             _table = next;
             print(
-                ClassicMessages.FormatIdAssigned(added.Id, next.GetSuccessor(added).Id, next.GetPredecessor(added).Id)
+                ClassicProtocolStrings.FormatIdAssigned(
+                    added.Id,
+                    next.GetSuccessor(added).Id,
+                    next.GetPredecessor(added).Id
+                )
             );
             return added;
         }
@@ -56,26 +60,26 @@ internal sealed class RegistryTableManager(RegistryTable table, RegistryTableFil
     /// <summary>Removes a node.</summary>
     /// <returns>Whether it was there.</returns>
     /// <exception cref="IOException">The table cannot be written; nothing has changed.</exception>
-    public bool Remove(int id)
+    public bool RemoveNode(int id)
     {
         lock (_lock)
         {
-            return RemoveLocked(_table.Find(id));
+            return RemoveNodeLocked(_table.Find(id));
         }
     }
 
     /// <summary>Removes a node unless its id belongs to another one by now.</summary>
     /// <returns>Whether it was there.</returns>
     /// <exception cref="IOException">The table cannot be written; nothing has changed.</exception>
-    public bool Remove(RegisteredNode node)
+    public bool RemoveNode(RegisteredNode node)
     {
         lock (_lock)
         {
-            return ReferenceEquals(_table.Find(node.Id), node) && RemoveLocked(node);
+            return ReferenceEquals(_table.Find(node.Id), node) && RemoveNodeLocked(node);
         }
     }
 
-    private bool RemoveLocked(RegisteredNode? node)
+    private bool RemoveNodeLocked(RegisteredNode? node)
     {
         if (node is null || _table.WithoutNode(node.Id) is not { } next)
         {

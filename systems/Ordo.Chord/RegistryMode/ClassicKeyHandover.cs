@@ -20,10 +20,10 @@ internal sealed class ClassicKeyHandover(NodeHost host, PeerProtocolDetector pee
     private static readonly TimeSpan TablePropagationDelay = TimeSpan.FromSeconds(1.5);
 
     /// <summary>Takes the keys of this node's range over, once it stands in the table.</summary>
-    public async Task TakeOverAsync(CancellationToken cancellation)
+    public async Task TakeOverKeysAsync(CancellationToken cancellation)
     {
-        var (successor, from, to) = await host.InvokeAsync(
-            (nodes, _) => (nodes[0].Table.Successor, nodes[0].Range.Start, nodes[0].Self.Id),
+        var (successor, from, to) = await host.InvokeOnEventLoopAsync(
+            (nodes, _) => (nodes[0].RoutingTable.Successor, nodes[0].OwnedRange.Start, nodes[0].Self.Id),
             cancellation
         );
         if (GetClassicAddress(successor) is not { } address)
@@ -31,15 +31,15 @@ internal sealed class ClassicKeyHandover(NodeHost host, PeerProtocolDetector pee
             return;
         }
 
-        using var peer = new ClassicClient(address, CallTimeout);
+        using var peer = new ClassicProtocolClient(address, CallTimeout);
         var space = host.Options.IdSpace;
         try
         {
             foreach (var ids in ClassicRangeCodec.GetIdBatches(space, from, to))
             {
-                var response = await peer.DelegateIdsAsync(new deligate_input { Ids = { ids } }, cancellation);
+                var response = await peer.RequestKeyHandoverAsync(new deligate_input { Ids = { ids } }, cancellation);
                 var entries = ClassicRangeCodec.ToEntries(space, response);
-                await host.InvokeAsync(
+                await host.InvokeOnEventLoopAsync(
                     (nodes, now) =>
                     {
                         nodes[0].ImportEntries(now, entries);
@@ -52,7 +52,7 @@ internal sealed class ClassicKeyHandover(NodeHost host, PeerProtocolDetector pee
         catch (RpcException failure)
         {
             warn(
-                $"node {space.Format(successor.Id)} at {successor.Address} did not hand over the keys of its old range: {failure.Status.Detail}"
+                $"node {space.FormatId(successor.Id)} at {successor.Address} did not hand over the keys of its old range: {failure.Status.Detail}"
             );
         }
     }
@@ -61,10 +61,10 @@ internal sealed class ClassicKeyHandover(NodeHost host, PeerProtocolDetector pee
     /// Gives the keys of this node to its successor, once others have had time to see in the table that it is gone.
     /// </summary>
     /// <returns>Why some keys were not handed over, or null on success.</returns>
-    public async Task<string?> HandOverAsync()
+    public async Task<string?> HandOverKeysAsync()
     {
-        var (successor, entries) = await host.InvokeAsync(
-            (nodes, _) => (nodes[0].Table.Successor, GetOwnedEntries(nodes[0]))
+        var (successor, entries) = await host.InvokeOnEventLoopAsync(
+            (nodes, _) => (nodes[0].RoutingTable.Successor, GetOwnedEntries(nodes[0]))
         );
         if (entries.Count == 0 || GetClassicAddress(successor) is not { } address)
         {
@@ -72,7 +72,7 @@ internal sealed class ClassicKeyHandover(NodeHost host, PeerProtocolDetector pee
         }
 
         await Task.Delay(TablePropagationDelay);
-        using var peer = new ClassicClient(address, CallTimeout);
+        using var peer = new ClassicProtocolClient(address, CallTimeout);
         var savedCount = 0;
         try
         {
@@ -92,7 +92,7 @@ internal sealed class ClassicKeyHandover(NodeHost host, PeerProtocolDetector pee
 
     /// <summary>Copies of what others own stay with them.</summary>
     private static List<StoreEntry> GetOwnedEntries(ChordNode node) =>
-        [.. node.Store.GetAll().Where(entry => !entry.IsTombstone && node.Range.Owns(entry.Name.KeyId))];
+        [.. node.Store.GetAll().Where(entry => !entry.IsTombstone && node.OwnedRange.Owns(entry.Name.KeyId))];
 
     private HostAndPort? GetClassicAddress(NodeRef successor) =>
         peerDetector.ClassicAddresses.Contains(successor.Address)

@@ -22,8 +22,8 @@ internal static class ClassicRangeCodec
     public static IEnumerable<int[]> GetIdBatches(IdSpace space, RingId from, RingId to)
     {
         var size = 1L << space.Bits;
-        var first = (long)space.ToNumber(from) + 1;
-        var last = (long)space.ToNumber(to);
+        var first = (long)space.IdToNumber(from) + 1;
+        var last = (long)space.IdToNumber(to);
         last = last < first ? last + size : last;
         return Enumerable
             .Range(0, (int)Math.Min(MaxIds, last - first + 1))
@@ -35,7 +35,7 @@ internal static class ClassicRangeCodec
     /// The key of an entry for a classic node: without one its id, which those nodes take for the id itself.
     /// </summary>
     public static string GetClassicKey(IdSpace space, StoreEntry entry) =>
-        entry.Name.Key ?? space.ToNumber(entry.Name.KeyId).ToString(CultureInfo.InvariantCulture);
+        entry.Name.Key ?? space.IdToNumber(entry.Name.KeyId).ToString(CultureInfo.InvariantCulture);
 
     /// <summary>
     /// What came back as entries: named when our own node sent them, else for whatever key has the place.
@@ -47,7 +47,7 @@ internal static class ClassicRangeCodec
         {
             // The name is empty for a text that our own node has from a classic one, without a key: the place says
             // which it is.
-            var keyId = space.FromNumber(response.Key[i]);
+            var keyId = space.NumberToId(response.Key[i]);
             var key = i < response.Name.Count && space.HashKey(response.Name[i]) == keyId ? response.Name[i] : null;
             entries.Add(
                 new StoreEntry(

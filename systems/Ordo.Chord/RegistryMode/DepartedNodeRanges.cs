@@ -18,7 +18,7 @@ internal sealed class DepartedNodeRanges
     /// <summary>Notes who stood in one table of the registry and stands no more in the next.</summary>
     /// <param name="before">The table before; null when there was none.</param>
     /// <param name="classicAddresses">The addresses in it that speak the classic protocol only.</param>
-    public void OnTableChanged(
+    public void OnRegistryTableChanged(
         Instant now,
         RegistryView? before,
         IReadOnlySet<string> classicAddresses,
@@ -42,6 +42,6 @@ internal sealed class DepartedNodeRanges
     }
 
     /// <summary>Whether a place belonged to such a node.</summary>
-    public bool Covers(Instant now, RingId id) =>
+    public bool CoversKeyId(Instant now, RingId id) =>
         _ranges.Exists(range => now <= range.ExpiresAt && id.IsInRange(range.From, range.To));
 }

@@ -18,7 +18,7 @@ internal sealed class PeerProtocolDetector(TimeProvider clock)
     /// <summary>How many are asked at once; the others have their turn with the next table.</summary>
     private const int MaxConcurrency = 64;
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// How long a node is left alone that is silent instead of refusing: the table waits for the answers.
@@ -52,12 +52,12 @@ internal sealed class PeerProtocolDetector(TimeProvider clock)
     }
 
     /// <summary>Whether a node has ever answered, or asked.</summary>
-    public bool IsKnown(NodeRef node) => _nativeNodes.Contains(node) || _classicNodes.Contains(node);
+    public bool IsProtocolKnown(NodeRef node) => _nativeNodes.Contains(node) || _classicNodes.Contains(node);
 
     /// <summary>A node has asked for keys in the classic protocol: it is about to listen.</summary>
     public void MarkAsClassic(NodeRef node)
     {
-        if (!IsKnown(node))
+        if (!IsProtocolKnown(node))
         {
             _unresponsiveSince.Remove(node);
             _classicNodes.Add(node);
@@ -65,7 +65,7 @@ internal sealed class PeerProtocolDetector(TimeProvider clock)
     }
 
     private bool IsProbeDue(NodeRef node) =>
-        !IsKnown(node)
+        !IsProtocolKnown(node)
         && (
             !_unresponsiveSince.TryGetValue(node, out var probedAt) || clock.GetElapsedTime(probedAt) > ProbeRetryDelay
         );
@@ -88,7 +88,7 @@ internal sealed class PeerProtocolDetector(TimeProvider clock)
                     _classicNodes.Add(node);
                     break;
                 default:
-                    if (clock.GetElapsedTime(startedAt) >= Timeout / 2)
+                    if (clock.GetElapsedTime(startedAt) >= ProbeTimeout / 2)
                     {
                         _unresponsiveSince[node] = clock.GetTimestamp();
                     }
@@ -100,7 +100,7 @@ internal sealed class PeerProtocolDetector(TimeProvider clock)
 
     private static async Task<StatusCode> ProbeAsync(HostAndPort address, CancellationToken cancellation)
     {
-        using var channel = new PeerChannel(address, Timeout);
+        using var channel = new PeerChannel(address, ProbeTimeout);
         try
         {
             await new Ring.RingClient(channel.Invoker).GetRingInfoAsync(

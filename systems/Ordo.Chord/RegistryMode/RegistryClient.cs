@@ -28,7 +28,7 @@ internal sealed class RegistryClient(
     /// <summary>How often the table is asked for.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
-    private readonly ClassicClient _registry = new(registry, CallTimeout);
+    private readonly ClassicProtocolClient _registry = new(registry, CallTimeout);
     private readonly SemaphoreSlim _refreshLock = new(1);
     private bool _isFailing;
 
@@ -41,9 +41,9 @@ internal sealed class RegistryClient(
     /// </exception>
     public async Task<int> RegisterAsync(CancellationToken cancellation)
     {
-        using var registration = new ClassicClient(registry, RegistrationTimeout);
+        using var registration = new ClassicProtocolClient(registry, RegistrationTimeout);
         var response = await registration.RegisterAsync(self, cancellation);
-        if (response.Id == ClassicMessages.NoId)
+        if (response.Id == ClassicProtocolStrings.NoNodeId)
         {
             throw new RpcException(new Status(StatusCode.FailedPrecondition, response.M));
         }
@@ -72,14 +72,14 @@ internal sealed class RegistryClient(
     }
 
     /// <summary>Follows the table until it is cancelled, or the node ends.</summary>
-    public async Task PollAsync(NodeHost host, CancellationToken stop)
+    public async Task PollTableAsync(NodeHost host, CancellationToken stop)
     {
         using var timer = new PeriodicTimer(PollInterval);
         try
         {
             while (!host.Completion.IsCompleted && await timer.WaitForNextTickAsync(stop))
             {
-                await RefreshAsync(host, null, stop);
+                await RefreshTableAsync(host, null, stop);
             }
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -90,7 +90,7 @@ internal sealed class RegistryClient(
 
     /// <summary>Looks at the table once, and gives the node what it says.</summary>
     /// <param name="requestedId">A place whose keys its owner has asked for in the classic protocol; null for none.</param>
-    public async Task RefreshAsync(NodeHost host, int? requestedId, CancellationToken cancellation)
+    public async Task RefreshTableAsync(NodeHost host, int? requestedId, CancellationToken cancellation)
     {
         await _refreshLock.WaitAsync(cancellation);
         try
@@ -110,7 +110,7 @@ internal sealed class RegistryClient(
 
             if (requestedId is { } id)
             {
-                peerDetector.MarkAsClassic(table.FindOwner(host.Options.IdSpace.FromNumber(id)));
+                peerDetector.MarkAsClassic(table.FindOwner(host.Options.IdSpace.NumberToId(id)));
             }
 
             await ApplyTableAsync(host, table, cancellation);
@@ -170,7 +170,7 @@ internal sealed class RegistryClient(
         return IsRegisteredAsSelf(entries) ?? !isComplete
             ? RegistryView.Parse(
                 space,
-                new NodeRef(space.FromNumber(NodeId), self.ToString()),
+                new NodeRef(space.NumberToId(NodeId), self.ToString()),
                 fingerTable.Predecessor,
                 entries.Concat(fingerTable.FingerTable)
             )
@@ -216,7 +216,7 @@ internal sealed class RegistryClient(
     {
         await peerDetector.DetectAsync(table.OtherNodes, cancellation);
         await host.ApplyRegistryTableAsync(
-            table.Where(peerDetector.IsKnown),
+            table.FilterNodes(peerDetector.IsProtocolKnown),
             peerDetector.ClassicAddresses,
             peerDetector.UnresponsiveNodes,
             cancellation
@@ -241,6 +241,6 @@ internal sealed class RegistryClient(
         }
 
         warn($"the registry at {registry} knew node {previousId} no more: this is node {NodeId} from now on");
-        await host.ChangeNodeIdAsync(new NodeRef(space.FromNumber(NodeId), host.Address));
+        await host.ChangeNodeIdAsync(new NodeRef(space.NumberToId(NodeId), host.Address));
     }
 }

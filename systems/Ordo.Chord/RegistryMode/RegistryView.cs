@@ -10,13 +10,13 @@ internal sealed class RegistryView
     /// <summary>The most nodes that are taken from a table; a registry of ours has no more.</summary>
     private const int MaxNodes = 64 * 1024;
 
-    private readonly IdSpace _space;
+    private readonly IdSpace _idSpace;
     private readonly NodeRef _self;
     private readonly NodeRef[] _sortedNodes;
 
     private RegistryView(IdSpace space, NodeRef self, NodeRef? predecessor, IEnumerable<NodeRef> others)
     {
-        _space = space;
+        _idSpace = space;
         _self = self;
         OtherNodes = [.. others];
         Predecessor = predecessor;
@@ -43,7 +43,7 @@ internal sealed class RegistryView
                 && entry.Address != self.Address
             )
             {
-                others.TryAdd(entry.Id, new NodeRef(space.FromNumber(entry.Id), entry.Address));
+                others.TryAdd(entry.Id, new NodeRef(space.NumberToId(entry.Id), entry.Address));
             }
         }
 
@@ -51,9 +51,9 @@ internal sealed class RegistryView
     }
 
     /// <summary>The table without the nodes that a node should not be led to.</summary>
-    public RegistryView Where(Func<NodeRef, bool> isKnown) =>
+    public RegistryView FilterNodes(Func<NodeRef, bool> isKnown) =>
         new(
-            _space,
+            _idSpace,
             _self,
             Predecessor is not null && isKnown(Predecessor) ? Predecessor : null,
             OtherNodes.Where(isKnown)
@@ -67,9 +67,9 @@ internal sealed class RegistryView
         (_sortedNodes.LastOrDefault(other => other.Id < node.Id) ?? _sortedNodes[^1]).Id;
 
     /// <summary>The node of a number; null when the table has none.</summary>
-    public NodeRef? Find(int number)
+    public NodeRef? FindNodeById(int number)
     {
-        var id = _space.FromNumber(number);
+        var id = _idSpace.NumberToId(number);
         return id == _self.Id ? _self : OtherNodes.FirstOrDefault(node => node.Id == id);
     }
 }

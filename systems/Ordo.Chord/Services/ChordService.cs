@@ -14,7 +14,7 @@ namespace Ordo.Chord.Services;
 internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBase
 {
     /// <summary>A node as it is in this moment; null when this host has none of that id.</summary>
-    public static NodeDescription? Describe(IReadOnlyList<ChordNode> nodes, RingId? id)
+    public static NodeDescription? CreateNodeDescription(IReadOnlyList<ChordNode> nodes, RingId? id)
     {
         var node = id is null ? nodes[0] : nodes.FirstOrDefault(node => node.Self.Id == id);
         if (node is null)
@@ -22,20 +22,20 @@ internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBas
             return null;
         }
 
-        var keys = node.Store.CountLiveKeys(node.Range.Start, node.Self.Id);
+        var keys = node.Store.CountLiveKeys(node.OwnedRange.Start, node.Self.Id);
         return new NodeDescription
         {
             Self = RingCodec.ToWire(node.Self),
             Bits = node.Options.IdSpace.Bits,
-            Hash = node.Options.IdSpace.Hash == KeyHashAlgorithm.Sha1 ? "sha1" : "adler32",
+            Hash = node.Options.IdSpace.HashAlgorithm == KeyHashAlgorithm.Sha1 ? "sha1" : "adler32",
             Mode = node.Options.UsesRegistry ? "registry" : "ring",
             Replicas = node.Options.ReplicationFactor,
-            Predecessor = node.Table.Predecessor is { } predecessor ? RingCodec.ToWire(predecessor) : null,
-            Successors = { node.Table.Successors.Select(RingCodec.ToWire) },
+            Predecessor = node.RoutingTable.Predecessor is { } predecessor ? RingCodec.ToWire(predecessor) : null,
+            Successors = { node.RoutingTable.Successors.Select(RingCodec.ToWire) },
             Fingers = { GetFingerRanges(node) },
             KeyCount = keys,
             ReplicaCount = node.Store.LiveKeyCount - keys,
-            RangeStart = RingCodec.ToWire(node.Range.Start),
+            RangeStart = RingCodec.ToWire(node.OwnedRange.Start),
             LocalNodes = { nodes.Select(localNode => RingCodec.ToWire(localNode.Self)) },
         };
     }
@@ -43,7 +43,7 @@ internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBas
     /// <summary>Fingers that follow each other and lead to the same node are told as one.</summary>
     private static IEnumerable<Finger> GetFingerRanges(ChordNode node)
     {
-        var fingers = node.Table.Fingers;
+        var fingers = node.RoutingTable.Fingers;
         for (var first = 0; first < fingers.Count; )
         {
             var last = first;
@@ -137,10 +137,14 @@ internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBas
         {
             id = RingCodec.TryReadId(request.Id, out var parsedId)
                 ? parsedId
-                : throw new RpcException(new Status(StatusCode.InvalidArgument, $"an id has {RingId.Bits / 8} bytes"));
+                : throw new RpcException(
+                    new Status(StatusCode.InvalidArgument, $"an id has {RingId.BitCount / 8} bytes")
+                );
         }
 
-        return await host.InvokeAsync((nodes, _) => Describe(nodes, id), context.CancellationToken)
-            ?? throw new RpcException(new Status(StatusCode.NotFound, "no node of this address has that id"));
+        return await host.InvokeOnEventLoopAsync(
+            (nodes, _) => CreateNodeDescription(nodes, id),
+            context.CancellationToken
+        ) ?? throw new RpcException(new Status(StatusCode.NotFound, "no node of this address has that id"));
     }
 }

@@ -24,14 +24,14 @@ internal sealed class ClassicNodeService(Task<NodeHost> hostReady, Func<int, Can
     /// The fingers as a classic table has them: each node once, where it comes first; alone, itself.
     /// </summary>
     public static List<NodeRef> GetDistinctFingers(ChordNode node) =>
-        [.. node.Table.Fingers.Select(finger => finger ?? node.Self).Distinct()];
+        [.. node.RoutingTable.Fingers.Select(finger => finger ?? node.Self).Distinct()];
 
     public override async Task<save_output> save(save_input request, ServerCallContext context)
     {
         var host = await hostReady.WaitAsync(context.CancellationToken);
         if (await host.ImportFromDepartedNodeAsync(request.Key, request.Text, context.CancellationToken) is { } isNew)
         {
-            var self = await host.InvokeAsync((nodes, _) => nodes[0].Self, context.CancellationToken);
+            var self = await host.InvokeOnEventLoopAsync((nodes, _) => nodes[0].Self, context.CancellationToken);
             return new save_output { State = isNew, Message = FormatNodeId(host, self) };
         }
 
@@ -62,7 +62,7 @@ internal sealed class ClassicNodeService(Task<NodeHost> hostReady, Func<int, Can
         return new remove_output
         {
             State = removed,
-            Message = removed ? FormatNodeId(host, outcome.Owner!) : ClassicMessages.RemoveKeyNotFound,
+            Message = removed ? FormatNodeId(host, outcome.Owner!) : ClassicProtocolStrings.RemoveKeyNotFound,
         };
     }
 
@@ -83,8 +83,8 @@ internal sealed class ClassicNodeService(Task<NodeHost> hostReady, Func<int, Can
             Id = id,
             Addr = outcome.Owner.Address,
             Message = found
-                ? ClassicMessages.FormatKeyFound(request.Key, id)
-                : ClassicMessages.FormatKeyNotFound(request.Key, id),
+                ? ClassicProtocolStrings.FormatKeyFound(request.Key, id)
+                : ClassicProtocolStrings.FormatKeyNotFound(request.Key, id),
         };
     }
 
@@ -101,8 +101,8 @@ internal sealed class ClassicNodeService(Task<NodeHost> hostReady, Func<int, Can
 
         await refreshTable(request.Ids[0], context.CancellationToken);
         var space = host.Options.IdSpace;
-        var ids = request.Ids.Select(id => space.FromNumber(id)).ToHashSet();
-        return await host.InvokeAsync(
+        var ids = request.Ids.Select(id => space.NumberToId(id)).ToHashSet();
+        return await host.InvokeOnEventLoopAsync(
             (nodes, _) =>
             {
                 var output = new deligate_output();
@@ -118,7 +118,7 @@ internal sealed class ClassicNodeService(Task<NodeHost> hostReady, Func<int, Can
                     output.Key.Add(space.ToClassicId(entry.Name.KeyId));
                     output.Text.Add(entry.Text);
                     output.Name.Add(entry.Name.Key ?? "");
-                    if (!nodes[0].Range.Owns(entry.Name.KeyId))
+                    if (!nodes[0].OwnedRange.Owns(entry.Name.KeyId))
                     {
                         nodes[0].DeleteEntry(entry);
                     }
@@ -134,7 +134,7 @@ internal sealed class ClassicNodeService(Task<NodeHost> hostReady, Func<int, Can
     {
         var host = await hostReady.WaitAsync(context.CancellationToken);
         var space = host.Options.IdSpace;
-        return await host.InvokeAsync(
+        return await host.InvokeOnEventLoopAsync(
             (nodes, _) =>
                 new gft_output
                 {
@@ -152,21 +152,21 @@ internal sealed class ClassicNodeService(Task<NodeHost> hostReady, Func<int, Can
     public override Task<connection_type_output> connection_type(
         connection_type_input request,
         ServerCallContext context
-    ) => Task.FromResult(new connection_type_output { Type = ClassicMessages.NodeType });
+    ) => Task.FromResult(new connection_type_output { Type = ClassicProtocolStrings.NodeConnectionType });
 
     public override Task<register_output> register(register_input request, ServerCallContext context) =>
-        throw CreateRegistryOnlyError("register");
+        throw CreateRegistryOnlyMethodError("register");
 
     public override Task<deregister_output> deregister(deregister_input request, ServerCallContext context) =>
-        throw CreateRegistryOnlyError("deregister");
+        throw CreateRegistryOnlyMethodError("deregister");
 
     public override Task<pft_output> populate_finger_table(pft_input request, ServerCallContext context) =>
-        throw CreateRegistryOnlyError("populate_finger_table");
+        throw CreateRegistryOnlyMethodError("populate_finger_table");
 
     public override Task<gci_output> get_chord_info(gci_input request, ServerCallContext context) =>
-        throw CreateRegistryOnlyError("get_chord_info");
+        throw CreateRegistryOnlyMethodError("get_chord_info");
 
-    private static RpcException CreateRegistryOnlyError(string method) =>
+    private static RpcException CreateRegistryOnlyMethodError(string method) =>
         new(new Status(StatusCode.Unimplemented, $"This is a node: {method} is for the registry."));
 
     private static List<StoreEntry> GetEntries(ChordNode node, HashSet<RingId> ids) =>

@@ -24,14 +24,14 @@ internal static class GrpcOperations
     )
     {
         var host = await hostReady.WaitAsync(cancellation);
-        var outcome = await host.SubmitAsync(kind, key, text, cancellation);
+        var outcome = await host.SubmitOperationAsync(kind, key, text, cancellation);
         return outcome.Kind switch
         {
             OutcomeKind.Unknown => throw CreateRpcException(
                 StatusCode.DeadlineExceeded,
                 outcome.Error ?? "no owner answered in time"
             ),
-            OutcomeKind.Rejected when ChordOptions.IsTooLong(key, text) => throw CreateRpcException(
+            OutcomeKind.Rejected when ChordOptions.IsKeyOrTextTooLong(key, text) => throw CreateRpcException(
                 StatusCode.InvalidArgument,
                 outcome.Error ?? "too long"
             ),

@@ -20,7 +20,7 @@ internal sealed class NodeFacadeService(Task<NodeHost> hostReady) : NodeService.
     {
         var host = await hostReady.WaitAsync(context.CancellationToken);
         foreach (
-            var node in await host.InvokeAsync(
+            var node in await host.InvokeOnEventLoopAsync(
                 (nodes, _) => ClassicNodeService.GetDistinctFingers(nodes[0]),
                 context.CancellationToken
             )
@@ -43,11 +43,11 @@ internal sealed class NodeFacadeService(Task<NodeHost> hostReady) : NodeService.
     public override async Task<ConnectResponse> connect(Empty request, ServerCallContext context)
     {
         var host = await hostReady.WaitAsync(context.CancellationToken);
-        var id = await host.InvokeAsync(
+        var id = await host.InvokeOnEventLoopAsync(
             (nodes, _) => host.Options.IdSpace.ToClassicId(nodes[0].Self.Id),
             context.CancellationToken
         );
-        return new ConnectResponse { Type = ClassicMessages.FormatFacadeNodeType(id) };
+        return new ConnectResponse { Type = ClassicProtocolStrings.FormatFacadeNodeConnectionType(id) };
     }
 
     private async Task<NodeActionResponse> ExecuteAsync(
@@ -59,7 +59,7 @@ internal sealed class NodeFacadeService(Task<NodeHost> hostReady) : NodeService.
     {
         var (host, outcome) = await GrpcOperations.ExecuteAsync(hostReady, kind, key, text, context.CancellationToken);
         var id = host.Options.IdSpace.ToClassicId(outcome.Owner!.Id);
-        var node = ClassicMessages.FormatFacadeNodeType(id);
+        var node = ClassicProtocolStrings.FormatFacadeNodeConnectionType(id);
         return new NodeActionResponse
         {
             Status = outcome.Kind == OutcomeKind.Success,

@@ -12,7 +12,7 @@ namespace Ordo.Chord.Services;
 internal sealed class RingService(Task<NodeHost> hostReady, CancellationToken stopping) : Ring.RingBase
 {
     /// <summary>The header that says which ring a node is of.</summary>
-    public const string RingHeader = "ordo-chord-ring";
+    public const string RingSettingsHeader = "ordo-chord-ring";
 
     /// <summary>
     /// From this size on a stream waits until the loop has the message, so that little waits for the loop.
@@ -27,7 +27,7 @@ internal sealed class RingService(Task<NodeHost> hostReady, CancellationToken st
         }
 
         var host = await hostReady;
-        var localNodes = await host.InvokeAsync(
+        var localNodes = await host.InvokeOnEventLoopAsync(
             (nodes, _) =>
                 nodes
                     .Where(node => node.State == NodeState.Member)
@@ -35,7 +35,11 @@ internal sealed class RingService(Task<NodeHost> hostReady, CancellationToken st
                     .ToList(),
             context.CancellationToken
         );
-        return new GetRingInfoResponse { Ring = NodeHost.GetRingName(host.Options), LocalNodes = { localNodes } };
+        return new GetRingInfoResponse
+        {
+            Ring = NodeHost.FormatRingSettings(host.Options),
+            LocalNodes = { localNodes },
+        };
     }
 
     public override async Task<SendMessagesResponse> SendMessages(
@@ -44,8 +48,8 @@ internal sealed class RingService(Task<NodeHost> hostReady, CancellationToken st
     )
     {
         var host = await hostReady.WaitAsync(context.CancellationToken);
-        var localRingName = NodeHost.GetRingName(host.Options);
-        if (context.RequestHeaders.GetValue(RingHeader) != localRingName)
+        var localRingName = NodeHost.FormatRingSettings(host.Options);
+        if (context.RequestHeaders.GetValue(RingSettingsHeader) != localRingName)
         {
             throw new RpcException(
                 new Status(StatusCode.FailedPrecondition, $"this is another ring: it is {localRingName}")

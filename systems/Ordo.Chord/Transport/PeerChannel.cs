@@ -20,8 +20,8 @@ internal sealed class PeerChannel : IDisposable
     /// <summary>
     /// How HTTP/2 calls an answer that is none of its own, and the wish of a server for HTTP/1.1 (RFC 9113, section 7).
     /// </summary>
-    private const long ProtocolError = 1,
-        Http11Required = 13;
+    private const long Http2ProtocolErrorCode = 1,
+        Http11RequiredErrorCode = 13;
 
     private readonly GrpcChannel _channel;
 
@@ -103,11 +103,8 @@ internal sealed class PeerChannel : IDisposable
                     "the call took longer than it may"
                 ),
                 null => status,
-                HttpProtocolException { ErrorCode: ProtocolError or Http11Required } protocolError => new Status(
-                    status.StatusCode,
-                    "whoever answers does not speak gRPC",
-                    protocolError
-                ),
+                HttpProtocolException { ErrorCode: Http2ProtocolErrorCode or Http11RequiredErrorCode } protocolError =>
+                    new Status(status.StatusCode, "whoever answers does not speak gRPC", protocolError),
                 TimeoutException timeoutError => new Status(
                     StatusCode.Unavailable,
                     "no connection within the time for it",

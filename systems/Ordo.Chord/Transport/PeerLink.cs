@@ -45,7 +45,7 @@ internal sealed class PeerLink : IAsyncDisposable
 
     private readonly CancellationTokenSource _stop = new();
     private readonly PeerChannel _channel;
-    private readonly string _ringName;
+    private readonly string _ringSettings;
     private readonly Action<PeerLink, Status> _onConnectionLost;
     private readonly Task _runTask;
     private long _queuedBytes;
@@ -57,7 +57,7 @@ internal sealed class PeerLink : IAsyncDisposable
     public PeerLink(HostAndPort address, string ringName, Action<PeerLink, Status> onConnectionLost)
     {
         Address = address.ToString();
-        _ringName = ringName;
+        _ringSettings = ringName;
         _onConnectionLost = onConnectionLost;
         _channel = new PeerChannel(address, ConnectTimeout, KeepAliveInterval);
         _runTask = Task.Run(RunAsync);
@@ -95,7 +95,7 @@ internal sealed class PeerLink : IAsyncDisposable
 
     private async Task RunAsync()
     {
-        var headers = new Metadata { { RingService.RingHeader, _ringName } };
+        var headers = new Metadata { { RingService.RingSettingsHeader, _ringSettings } };
         using var call = new Ring.RingClient(_channel.Invoker).SendMessages(headers, cancellationToken: _stop.Token);
         var writeTask = WriteAsync(call.RequestStream);
         await ((Task)call.ResponseAsync).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -15,7 +15,7 @@ namespace Ordo.Chord.Transport;
 /// </summary>
 internal static class RingCodec
 {
-    private const int IdBytes = RingId.Bits / 8;
+    private const int IdBytes = RingId.BitCount / 8;
 
     /// <summary>How many nodes, names or entries one message may carry: far more than our own nodes send.</summary>
     private const int MaxListLength = 64 * 1024;
@@ -67,8 +67,8 @@ internal static class RingCodec
     public static ByteString ToWire(RingId id)
     {
         var bytes = new byte[IdBytes];
-        BinaryPrimitives.WriteUInt128BigEndian(bytes, id.High);
-        BinaryPrimitives.WriteUInt32BigEndian(bytes.AsSpan(16), id.Low);
+        BinaryPrimitives.WriteUInt128BigEndian(bytes, id.HighBits);
+        BinaryPrimitives.WriteUInt32BigEndian(bytes.AsSpan(16), id.LowBits);
         return UnsafeByteOperations.UnsafeWrap(bytes);
     }
 
@@ -403,13 +403,13 @@ internal static class RingCodec
                 ),
                 Wire.Envelope.MessageOneofCase.FetchRequest => new FetchRequest(
                     wire.RequestId,
-                    ReadList(wire.FetchRequest.Names, ReadName)
+                    ReadList(wire.FetchRequest.Names, ReadEntryName)
                 ),
                 Wire.Envelope.MessageOneofCase.FetchRangeRequest => new FetchRangeRequest(
                     wire.RequestId,
                     ReadId(wire.FetchRangeRequest.From),
                     ReadId(wire.FetchRangeRequest.To),
-                    wire.FetchRangeRequest.After is { } after ? ReadName(after) : null
+                    wire.FetchRangeRequest.After is { } after ? ReadEntryName(after) : null
                 ),
                 Wire.Envelope.MessageOneofCase.FetchResponse => new FetchResponse(
                     wire.RequestId,
@@ -425,7 +425,7 @@ internal static class RingCodec
                 ),
                 Wire.Envelope.MessageOneofCase.CompareResponse => new CompareResponse(
                     wire.RequestId,
-                    ReadList(wire.CompareResponse.Differences, ReadDifference)
+                    ReadList(wire.CompareResponse.Differences, ReadSubrangeDifference)
                 ),
                 _ => null,
             };
@@ -478,12 +478,12 @@ internal static class RingCodec
             );
         }
 
-        private SubrangeDifference ReadDifference(Wire.Difference wire) =>
+        private SubrangeDifference ReadSubrangeDifference(Wire.Difference wire) =>
             new(
                 wire.SubrangeIndex,
                 wire.HasSummaries
                     ? ReadList(wire.Summaries, summary => new EntrySummary(
-                        ReadName(summary.Name),
+                        ReadEntryName(summary.Name),
                         ReadVersion(summary.Version)
                     ))
                     : null
@@ -491,7 +491,7 @@ internal static class RingCodec
 
         private List<StoreEntry> ReadEntries(RepeatedField<Wire.Entry> entries) =>
             ReadList(entries, entry => new StoreEntry(
-                ReadName(entry.Name),
+                ReadEntryName(entry.Name),
                 entry.HasText ? entry.Text : null,
                 ReadVersion(entry.Version),
                 [.. entry.RecentOperationIds.Take(StoreEntry.MaxRecentOperations)]
@@ -500,7 +500,7 @@ internal static class RingCodec
                 TombstoneAge = TimeSpan.FromMilliseconds(Math.Clamp(entry.TombstoneAgeMs, 0, MaxTombstoneAgeMs)),
             });
 
-        private EntryName ReadName(Wire.EntryName? name)
+        private EntryName ReadEntryName(Wire.EntryName? name)
         {
             HasFailed |= name is null;
             return name is null ? default : new EntryName(ReadId(name.KeyId), name.HasKey ? name.Key : null);

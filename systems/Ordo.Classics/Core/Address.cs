@@ -6,7 +6,7 @@ namespace Ordo.Classics.Core;
 internal readonly record struct Address(long Number, bool IsClient)
 {
     /// <summary>The receiver of messages for the node's own host. Client requests are numbered from 1.</summary>
-    public static Address Host => ForClient(0);
+    public static Address HostProcess => ForClient(0);
 
     public static Address ForNode(int number) => new(number, IsClient: false);
 

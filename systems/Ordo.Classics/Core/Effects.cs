@@ -8,31 +8,31 @@ namespace Ordo.Classics.Core;
 /// </remarks>
 internal sealed class Effects<TMessage>
 {
-    private readonly List<byte[]> _records = [];
-    private readonly List<(Address To, TMessage Message)> _messages = [];
+    private readonly List<byte[]> _recordsToPersist = [];
+    private readonly List<(Address To, TMessage Message)> _outgoingMessages = [];
     private readonly List<string> _consoleLines = [];
 
-    public IReadOnlyList<byte[]> Records => _records;
+    public IReadOnlyList<byte[]> RecordsToPersist => _recordsToPersist;
 
-    /// <summary>Whether <see cref="Records"/> replace all earlier records.</summary>
+    /// <summary>Whether <see cref="RecordsToPersist"/> replace all earlier records.</summary>
     public bool ReplacesRecords { get; private set; }
 
-    public IReadOnlyList<(Address To, TMessage Message)> Messages => _messages;
+    public IReadOnlyList<(Address To, TMessage Message)> OutgoingMessages => _outgoingMessages;
 
     public IReadOnlyList<string> ConsoleLines => _consoleLines;
 
     /// <summary>Appends a record. The node gets its records back, in order, when it restarts.</summary>
-    public void Persist(byte[] record) => _records.Add(record);
+    public void Persist(byte[] record) => _recordsToPersist.Add(record);
 
     /// <summary>Replaces all earlier records, which keeps the journal of a node with little state small.</summary>
     public void PersistSnapshot(params IEnumerable<byte[]> records)
     {
         ReplacesRecords = true;
-        _records.Clear();
-        _records.AddRange(records);
+        _recordsToPersist.Clear();
+        _recordsToPersist.AddRange(records);
     }
 
-    public void Send(Address to, TMessage message) => _messages.Add((to, message));
+    public void Send(Address to, TMessage message) => _outgoingMessages.Add((to, message));
 
     /// <summary>Prints a line on the console, once the records of the batch are durable.</summary>
     public void Print(string line) => _consoleLines.Add(line);
@@ -40,8 +40,8 @@ internal sealed class Effects<TMessage>
     public void Clear()
     {
         ReplacesRecords = false;
-        _records.Clear();
-        _messages.Clear();
+        _recordsToPersist.Clear();
+        _outgoingMessages.Clear();
         _consoleLines.Clear();
     }
 }

@@ -35,7 +35,7 @@ internal sealed class ClientConnectionHandler(NodeEventLoop<Message> loop, Actio
         {
             if (await ReadRequestAsync(client.Transport.Input) is { } line)
             {
-                KestrelHost.MarkActive(client);
+                KestrelHost.MarkConnectionActive(client);
                 await WriteResponseAsync(client.Transport.Output, await ExecuteAsync(line));
                 await WaitForCloseAsync(client);
             }
@@ -118,7 +118,7 @@ internal sealed class ClientConnectionHandler(NodeEventLoop<Message> loop, Actio
         }
 
         print($"MAIN_WORKER: CARRYING OUT TASK: {line}");
-        var response = await loop.RequestAsync(new ClientRequest(command), stop);
+        var response = await loop.SubmitRequestAsync(new ClientRequest(command), stop);
         return ((ClientResponse)response).Text;
     }
 

@@ -36,12 +36,12 @@ internal sealed class ElectionTransport(
     {
         foreach (var peer in peers)
         {
-            _ = SendAllAsync(peer);
+            _ = RunSendLoopAsync(peer);
         }
     }
 
     /// <summary>Serves an incoming connection. Anything but an election message from a peer closes it.</summary>
-    public async Task ServeAsync(ConnectionContext connection)
+    public async Task ServeConnectionAsync(ConnectionContext connection)
     {
         try
         {
@@ -50,8 +50,8 @@ internal sealed class ElectionTransport(
                 && _queues.ContainsKey(message.Sender.Server)
             )
             {
-                KestrelHost.MarkActive(connection);
-                await loop.ReceiveAsync(Address.ForNode(message.Sender.Server), message, stop);
+                KestrelHost.MarkConnectionActive(connection);
+                await loop.PostMessageAsync(Address.ForNode(message.Sender.Server), message, stop);
             }
         }
         catch (Exception error) when (PeerStream.IsConnectionError(error))
@@ -60,7 +60,7 @@ internal sealed class ElectionTransport(
         }
     }
 
-    private async Task SendAllAsync(FilesServerConfig peer)
+    private async Task RunSendLoopAsync(FilesServerConfig peer)
     {
         var queue = _queues[peer.Number].Reader;
         while (await queue.WaitToReadAsync(stop))

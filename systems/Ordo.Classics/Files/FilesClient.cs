@@ -48,7 +48,7 @@ internal static class FilesClient
                     break;
                 case var _ when FileCommand.TryParse(line, out _):
                     output.WriteLine("CLIENT: SERVER RESPONSE:");
-                    output.WriteLine(await SendAsync(server, line));
+                    output.WriteLine(await SendCommandAsync(server, line));
                     break;
                 default:
                     output.WriteLine($"CLIENT: ERROR: INVALID COMMAND '{line}'");
@@ -58,7 +58,7 @@ internal static class FilesClient
         }
     }
 
-    private static async Task<string> SendAsync(HostAndPort server, string line)
+    private static async Task<string> SendCommandAsync(HostAndPort server, string line)
     {
         var response = await TcpRequestClient.SendAsync(
             server,

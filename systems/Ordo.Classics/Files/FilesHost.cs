@@ -67,8 +67,8 @@ internal sealed class FilesHost
         try
         {
             await ListenAsync(clientListener, self.ClientPort, host._clientHandler.ServeAsync);
-            await ListenAsync(leaderListener, self.LeaderPort, host._zabTransport.ServeAsync);
-            await ListenAsync(electionListener, self.ElectionPort, host._electionTransport.ServeAsync);
+            await ListenAsync(leaderListener, self.LeaderPort, host._zabTransport.ServeConnectionAsync);
+            await ListenAsync(electionListener, self.ElectionPort, host._electionTransport.ServeConnectionAsync);
             print($"CLIENT_LISTENER: LISTENING ON host={self.Host} port={self.ClientPort}");
             host._electionTransport.StartSending();
             await host._loop.RunAsync(stopping.Token);
@@ -93,13 +93,13 @@ internal sealed class FilesHost
     {
         var identity = $"files server {options.Self} of the servers {string.Join(", ", options.Servers)}";
         var advice = $"Move it away, and pass server_{options.Self}.history as the history file to keep the files.";
-        return NodeDirectory.Open(directory, advice, Restore, out node);
+        return NodeDirectory.OpenJournal(directory, advice, Restore, out node);
 
         FilesNode Restore(Journal journal, IReadOnlyList<byte[]> records)
         {
             if (records.Count == 0)
             {
-                journal.Write([Encoding.UTF8.GetBytes(identity)], replacesRecords: false);
+                journal.WriteBatch([Encoding.UTF8.GetBytes(identity)], replacesRecords: false);
             }
             else if (Encoding.UTF8.GetString(records[0]) is var owner && owner != identity)
             {
@@ -128,7 +128,7 @@ internal sealed class FilesHost
 
         if (node.CanImportHistory)
         {
-            node.ImportedHistory = HistoryFile.Read(path);
+            node.HistoryToImport = HistoryFile.Read(path);
         }
         else
         {

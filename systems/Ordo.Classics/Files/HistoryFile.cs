@@ -11,7 +11,7 @@ namespace Ordo.Classics.Files;
 /// </remarks>
 internal sealed class HistoryFile(string path, Action<string> print) : IDisposable
 {
-    private const int MaxQuotedLength = 100;
+    private const int MaxLineLengthInError = 100;
 
     /// <summary>Empty servers accept such an epoch at once. See <see cref="NodeContext.EpochLimit"/>.</summary>
     private const long MaxEpochOrCounter = int.MaxValue;
@@ -39,7 +39,7 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
 
             if (ParseLine(line) is not { } transaction)
             {
-                var quoted = line.Length > MaxQuotedLength ? $"{line[..MaxQuotedLength]}..." : line;
+                var quoted = line.Length > MaxLineLengthInError ? $"{line[..MaxLineLengthInError]}..." : line;
                 throw new CommandException(
                     $"{path}, line {index + 1} is '{quoted}'; expected: <command> <epoch> <counter>."
                 );
@@ -73,7 +73,7 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
         {
             if (applied.IsFullHistory)
             {
-                Replace(applied.Transactions);
+                ReplaceContents(applied.Transactions);
             }
             else
             {
@@ -111,7 +111,7 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
     /// <summary>
     /// Replaces the file atomically. An old file with other contents is kept, as it may be the only copy.
     /// </summary>
-    private void Replace(IReadOnlyList<Transaction> transactions)
+    private void ReplaceContents(IReadOnlyList<Transaction> transactions)
     {
         _writer?.Dispose();
         _writer = null;

@@ -20,8 +20,8 @@ internal static class PeerProtocol
         object[] elements = message switch
         {
             ElectionRequest election => ["election", .. ToFields(election.Sender)],
-            HigherIdResponse response => ["higher_id", .. ToFields(response.Sender)],
-            LowerIdResponse response => ["lower_id", .. ToFields(response.Sender)],
+            HigherRankResponse response => ["higher_id", .. ToFields(response.Sender)],
+            LowerRankResponse response => ["lower_id", .. ToFields(response.Sender)],
             CoordinatorMessage winner =>
             [
                 "coordinator",
@@ -36,7 +36,7 @@ internal static class PeerProtocol
                 info.SessionId,
                 info.AcceptedEpoch,
                 info.CommittedCount,
-                info.Checksum,
+                info.CommittedChecksum,
                 info.LeaderToken,
             ],
             LeaderInfo info => ["leader_info", info.SessionId],
@@ -129,8 +129,8 @@ internal static class PeerProtocol
         ElectionMessage message = fields[0] switch
         {
             "election" => new ElectionRequest(rank),
-            "higher_id" => new HigherIdResponse(rank),
-            "lower_id" => new LowerIdResponse(rank),
+            "higher_id" => new HigherRankResponse(rank),
+            "lower_id" => new LowerRankResponse(rank),
             _ => new CoordinatorMessage(rank, IsEstablished: fields[4] == "1", LeaderToken: Parse<long>(fields[5])),
         };
         var remaining = message is CoordinatorMessage ? fields[6..] : fields[4..];

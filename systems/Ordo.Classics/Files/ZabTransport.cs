@@ -37,7 +37,7 @@ internal sealed class ZabTransport(
                 _ = Task.Run(() => ConnectAsync(_peers[peer], outgoing, previous), CancellationToken.None);
             }
 
-            if (_connections.TryGetValue(peer, out var connection) && !connection.Queue.Writer.TryWrite(message))
+            if (_connections.TryGetValue(peer, out var connection) && !connection.SendQueue.Writer.TryWrite(message))
             {
                 connection.Close();
             }
@@ -46,7 +46,7 @@ internal sealed class ZabTransport(
 
     /// <summary>Serves an incoming connection, which must start with <c>follower_info</c> from a peer.</summary>
     /// <remarks>The token is checked here too, because a forged message must not close the real connection.</remarks>
-    public async Task ServeAsync(ConnectionContext incoming)
+    public async Task ServeConnectionAsync(ConnectionContext incoming)
     {
         var (input, output) = (incoming.Transport.Input, incoming.Transport.Output);
         try
@@ -57,12 +57,12 @@ internal sealed class ZabTransport(
                 && _peers.ContainsKey(info.Sender.Server)
             )
             {
-                KestrelHost.MarkActive(incoming);
+                KestrelHost.MarkConnectionActive(incoming);
                 var (connection, previous) = ReplaceConnection(info.Sender.Server, isIncoming: true);
                 await RunConnectionAsync(connection, previous, async cancellation =>
                 {
-                    await loop.ReceiveAsync(connection.Peer, info, cancellation);
-                    await ExchangeAsync<FollowerMessage>(connection, input, output, cancellation);
+                    await loop.PostMessageAsync(connection.Peer, info, cancellation);
+                    await ExchangeMessagesAsync<FollowerMessage>(connection, input, output, cancellation);
                 });
             }
         }
@@ -79,7 +79,7 @@ internal sealed class ZabTransport(
         {
             await using var stream = await PeerStream.ConnectAsync(leader.Host, leader.LeaderPort, cancellation);
             var (input, output) = (PipeReader.Create(stream), PipeWriter.Create(stream));
-            await ExchangeAsync<LeaderMessage>(connection, input, output, cancellation);
+            await ExchangeMessagesAsync<LeaderMessage>(connection, input, output, cancellation);
         });
 
     /// <summary>Registers a new connection to a peer. Returns it with a task that ends when the old one has.</summary>
@@ -129,7 +129,7 @@ internal sealed class ZabTransport(
     }
 
     /// <summary>Reads and writes until the connection fails or a message of the wrong kind arrives.</summary>
-    private async Task ExchangeAsync<TIncoming>(
+    private async Task ExchangeMessagesAsync<TIncoming>(
         Connection connection,
         PipeReader input,
         PipeWriter output,
@@ -146,15 +146,15 @@ internal sealed class ZabTransport(
         {
             while (await PeerStream.ReadAsync(input, cancellation) is TIncoming message and not FollowerInfo)
             {
-                await loop.ReceiveAsync(connection.Peer, message, cancellation);
+                await loop.PostMessageAsync(connection.Peer, message, cancellation);
             }
         }
 
         async Task SendAllAsync()
         {
-            while (await connection.Queue.Reader.WaitToReadAsync(cancellation))
+            while (await connection.SendQueue.Reader.WaitToReadAsync(cancellation))
             {
-                await PeerStream.WriteQueuedAsync(connection.Queue.Reader, output, cancellation);
+                await PeerStream.WriteQueuedAsync(connection.SendQueue.Reader, output, cancellation);
             }
         }
     }
@@ -162,7 +162,7 @@ internal sealed class ZabTransport(
     private sealed class Connection(Address peer)
     {
         public Address Peer => peer;
-        public Channel<Message> Queue { get; } = Channel.CreateBounded<Message>(MaxQueuedMessages);
+        public Channel<Message> SendQueue { get; } = Channel.CreateBounded<Message>(MaxQueuedMessages);
 
         /// <summary>Completes when the connection is to be closed.</summary>
         public TaskCompletionSource CloseRequested { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -175,7 +175,7 @@ internal sealed class ZabTransport(
         /// <summary>The queue accepts nothing afterward, so no message can follow one that was dropped.</summary>
         public void Close()
         {
-            Queue.Writer.TryComplete();
+            SendQueue.Writer.TryComplete();
             CloseRequested.TrySetResult();
         }
     }

@@ -15,19 +15,19 @@ internal sealed class Journal : IDisposable
     private const int MaxChunkBytes = 60 * 1024;
 
     /// <summary>Segments are small, because one process may host hundreds of nodes.</summary>
-    private static readonly WalOptions Options = new()
+    private static readonly WalOptions LogOptions = new()
     {
         SegmentBytes = 256 * 1024,
         MaxPayloadBytes = MaxChunkBytes + 1,
         ReserveBytes = 0,
     };
 
-    private readonly StorageLock _lock;
+    private readonly StorageLock _directoryLock;
     private readonly WriteAheadLog _log;
     private readonly ByteWriter _batch = new();
     private readonly ByteWriter _chunk = new();
 
-    private Journal(StorageLock directoryLock, WriteAheadLog log) => (_lock, _log) = (directoryLock, log);
+    private Journal(StorageLock directoryLock, WriteAheadLog log) => (_directoryLock, _log) = (directoryLock, log);
 
     [Flags]
     private enum ChunkFlags : byte
@@ -68,7 +68,7 @@ internal sealed class Journal : IDisposable
             List<byte[]> recovered = [];
             ByteWriter? batch = null;
             var identity = new StorageIdentity(Guid.Empty, new MemberId(1));
-            var log = WriteAheadLog.Open(disk, identity, Options, (_, _, chunk) =>
+            var log = WriteAheadLog.Open(disk, identity, LogOptions, (_, _, chunk) =>
                 ReplayChunk(chunk.Span, ref batch, recovered)
             );
             records = recovered;
@@ -85,7 +85,7 @@ internal sealed class Journal : IDisposable
     /// <param name="records">The records of the batch.</param>
     /// <param name="replacesRecords">Whether all earlier records are discarded.</param>
     /// <exception cref="IOException">The disk is full or has failed. The node must stop.</exception>
-    public void Write(IReadOnlyList<byte[]> records, bool replacesRecords)
+    public void WriteBatch(IReadOnlyList<byte[]> records, bool replacesRecords)
     {
         _batch.Clear();
         foreach (var record in records)
@@ -95,7 +95,7 @@ internal sealed class Journal : IDisposable
 
         var remaining = _batch.WrittenSpan;
         var flags = ChunkFlags.First | (replacesRecords ? ChunkFlags.ReplacesRecords : ChunkFlags.None);
-        var firstSegment = WriteChunk(ref remaining, flags).Generation;
+        var firstSegment = WriteChunk(ref remaining, flags).SegmentGeneration;
         while (!remaining.IsEmpty)
         {
             WriteChunk(ref remaining, flags & ~ChunkFlags.First);
@@ -110,7 +110,7 @@ internal sealed class Journal : IDisposable
     public void Dispose()
     {
         _log.Dispose();
-        _lock.Dispose();
+        _directoryLock.Dispose();
     }
 
     /// <param name="batch">The chunks of the current batch, or null if its first chunk has not been seen.</param>

@@ -42,19 +42,19 @@ internal sealed class NodeEventLoop<TMessage>(
     private Instant Now => default(Instant) + Stopwatch.GetElapsedTime(_startedAt);
 
     /// <summary>Posts a message to the node. It waits while the queue is full.</summary>
-    public ValueTask ReceiveAsync(Address from, TMessage message, CancellationToken cancellation) =>
+    public ValueTask PostMessageAsync(Address from, TMessage message, CancellationToken cancellation) =>
         _inputs.Writer.WriteAsync(now => node.Receive(from, message, now, _effects), cancellation);
 
     /// <summary>Posts a client's request to the node, and returns the node's response.</summary>
     /// <remarks>Cancellation only ends the wait. The request may still take effect.</remarks>
-    public async Task<TMessage> RequestAsync(TMessage request, CancellationToken cancellation)
+    public async Task<TMessage> SubmitRequestAsync(TMessage request, CancellationToken cancellation)
     {
         var client = Address.ForClient(Interlocked.Increment(ref _requestCount));
         var response = new TaskCompletionSource<TMessage>(TaskCreationOptions.RunContinuationsAsynchronously);
         _pendingRequests[client] = response;
         try
         {
-            await ReceiveAsync(client, request, cancellation);
+            await PostMessageAsync(client, request, cancellation);
             return await response.Task.WaitAsync(cancellation);
         }
         finally
@@ -93,11 +93,11 @@ internal sealed class NodeEventLoop<TMessage>(
 
     private void ApplyEffects()
     {
-        if (_effects.Records.Count > 0 || _effects.ReplacesRecords)
+        if (_effects.RecordsToPersist.Count > 0 || _effects.ReplacesRecords)
         {
             try
             {
-                journal.Write(_effects.Records, _effects.ReplacesRecords);
+                journal.WriteBatch(_effects.RecordsToPersist, _effects.ReplacesRecords);
             }
             catch (Exception error) when (error is IOException or WalFailedException)
             {
@@ -110,9 +110,9 @@ internal sealed class NodeEventLoop<TMessage>(
             print(line);
         }
 
-        foreach (var (to, message) in _effects.Messages)
+        foreach (var (to, message) in _effects.OutgoingMessages)
         {
-            if (!to.IsClient || to == Address.Host)
+            if (!to.IsClient || to == Address.HostProcess)
             {
                 send(to, message);
             }

@@ -8,13 +8,13 @@ namespace Ordo.Classics.Primary;
 /// <summary>The data directory of a cluster. It has a subdirectory with a journal for each server.</summary>
 internal sealed class DataDirectory(string path)
 {
-    private const string ServerPrefix = "server-";
+    private const string ServerDirectoryPrefix = "server-";
 
     /// <summary>Opens the journal of a server that is about to run.</summary>
     /// <exception cref="CommandException">The directory cannot be used, or has another configuration.</exception>
-    public Journal OpenServer(int number, OrderingProtocol protocol, int serverCount, out ServerState? state)
+    public Journal OpenServerJournal(int number, OrderingProtocol protocol, int serverCount, out ServerState? state)
     {
-        var journal = Open(number, out state);
+        var journal = OpenJournal(number, out state);
         if (state is { IsNew: false } && (state.Protocol != protocol || state.ServerCount != serverCount))
         {
             journal.Dispose();
@@ -43,7 +43,7 @@ internal sealed class DataDirectory(string path)
         {
             foreach (var number in ListExistingServers().Union(Enumerable.Range(1, serverCount)))
             {
-                journals[number] = Open(number, out var state);
+                journals[number] = OpenJournal(number, out var state);
                 if (state is not null)
                 {
                     states[number] = state;
@@ -55,15 +55,15 @@ internal sealed class DataDirectory(string path)
                 return; // The cluster is new, and its servers initialize themselves.
             }
 
-            EnsureEnoughCopies(
+            EnsureEnoughStateCopies(
                 latest.ServerCount,
                 copyCount: states.Keys.Count(number => number <= latest.ServerCount)
             );
 
             // Every server has the value before any server has the new configuration, so a crash in between is safe.
             var lastId = states.Values.Max(state => state.LastId);
-            WriteAll(journals.Values, latest with { View = latest.View + 1, LastId = lastId });
-            WriteAll(journals.Values, new ServerState(protocol, serverCount, latest.View + 2, lastId));
+            WriteStateToAllJournals(journals.Values, latest with { View = latest.View + 1, LastId = lastId });
+            WriteStateToAllJournals(journals.Values, new ServerState(protocol, serverCount, latest.View + 2, lastId));
         }
         finally
         {
@@ -74,17 +74,17 @@ internal sealed class DataDirectory(string path)
         }
     }
 
-    private static void WriteAll(IEnumerable<Journal> journals, ServerState state)
+    private static void WriteStateToAllJournals(IEnumerable<Journal> journals, ServerState state)
     {
         foreach (var journal in journals)
         {
-            journal.Write([state.Encode()], replacesRecords: true);
+            journal.WriteBatch([state.Encode()], replacesRecords: true);
         }
     }
 
-    private void EnsureEnoughCopies(int serverCount, int copyCount)
+    private void EnsureEnoughStateCopies(int serverCount, int copyCount)
     {
-        var required = NodeSettings.GetMinOverlapSize(serverCount);
+        var required = NodeSettings.GetMinSizeToOverlapEveryQuorum(serverCount);
         if (copyCount < required)
         {
             throw new CommandException(
@@ -97,8 +97,8 @@ internal sealed class DataDirectory(string path)
     private IEnumerable<int> ListExistingServers() =>
         Enumerable.Range(1, PrimaryConfig.MaxServers).Where(number => Directory.Exists(GetServerPath(number)));
 
-    private Journal Open(int number, out ServerState? state) =>
-        NodeDirectory.Open(
+    private Journal OpenJournal(int number, out ServerState? state) =>
+        NodeDirectory.OpenJournal(
             GetServerPath(number),
             $"To start again from ID 1, delete {path} or choose another directory with --data.",
             (_, records) => ServerState.Decode(records),
@@ -106,5 +106,5 @@ internal sealed class DataDirectory(string path)
         );
 
     private string GetServerPath(int number) =>
-        Path.Combine(path, ServerPrefix + number.ToString(CultureInfo.InvariantCulture));
+        Path.Combine(path, ServerDirectoryPrefix + number.ToString(CultureInfo.InvariantCulture));
 }

@@ -20,7 +20,7 @@ internal sealed class IdServer
     public const string GetIdMethod = "get_id";
 
     /// <summary>Request IDs count up from the incarnation, and must stay below the limit of the protocol.</summary>
-    private const long MaxIncarnation = NumberJumpFilter.MaxNumber / 2;
+    private const long MaxIncarnation = CounterJumpFilter.MaxCounterValue / 2;
 
     private readonly NodeSettings _settings;
     private readonly PrimaryConfig _config;
@@ -38,7 +38,7 @@ internal sealed class IdServer
         _peerProtocol = new PeerProtocol(options.Protocol, _settings);
         _links = _settings.Peers.ToDictionary(
             peer => peer,
-            peer => new PeerLink(peer, _config.GetInternalUri(peer), _peerProtocol, _settings, log)
+            peer => new PeerLink(peer, _config.GetPeerUri(peer), _peerProtocol, _settings, log)
         );
         _loop = new NodeEventLoop<Message>(
             NodeFactory.Create(options.Protocol, _settings, state),
@@ -54,7 +54,7 @@ internal sealed class IdServer
     {
         try
         {
-            using var journal = options.DataDirectory.OpenServer(
+            using var journal = options.DataDirectory.OpenServerJournal(
                 number,
                 options.Protocol,
                 options.Config.ServerCount,
@@ -72,8 +72,8 @@ internal sealed class IdServer
     private async Task ServeAsync(CancellationToken stop)
     {
         var number = _settings.ServerNumber;
-        var internalAddress = new IPEndPoint(_config.Host, _config.GetInternalPort(number));
-        var clientAddress = new IPEndPoint(_config.Host, _config.GetClientPort(number));
+        var internalAddress = new IPEndPoint(_config.ListenAddress, _config.GetPeerPort(number));
+        var clientAddress = new IPEndPoint(_config.ListenAddress, _config.GetClientPort(number));
         await using var internalPort = await XmlRpcServer.ListenAsync(
             internalAddress,
             OnPeerCallAsync,
@@ -99,7 +99,7 @@ internal sealed class IdServer
             throw XmlRpcFaultException.NotSupported(call.Method);
         }
 
-        var response = await _loop.RequestAsync(new GetIdRequest(), cancellation);
+        var response = await _loop.SubmitRequestAsync(new GetIdRequest(), cancellation);
         return response is IdIssuedResponse issued
             ? issued.Id
             : throw new XmlRpcFaultException(((UnavailableResponse)response).Reason);
@@ -118,7 +118,7 @@ internal sealed class IdServer
                 );
             }
 
-            await _loop.ReceiveAsync(Address.ForNode(sender), message, cancellation);
+            await _loop.PostMessageAsync(Address.ForNode(sender), message, cancellation);
         }
 
         return result;

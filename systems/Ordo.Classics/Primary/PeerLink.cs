@@ -18,8 +18,8 @@ internal sealed class PeerLink(int peer, Uri address, PeerProtocol protocol, Nod
     /// <summary>A legacy primary may serve one call at a time, and the original one takes a second for each.</summary>
     private static readonly TimeSpan LegacyPrimaryTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly Channel<Message> _messages = Channel.CreateBounded<Message>(MaxQueuedMessages);
-    private PeerKind _kind;
+    private readonly Channel<Message> _sendQueue = Channel.CreateBounded<Message>(MaxQueuedMessages);
+    private PeerKind _peerKind;
     private long _lastLegacyUpdateId;
     private string? _lastRejection;
 
@@ -30,19 +30,24 @@ internal sealed class PeerLink(int peer, Uri address, PeerProtocol protocol, Nod
         Legacy,
     }
 
-    public bool IsLegacy => _kind == PeerKind.Legacy;
+    public bool IsLegacy => _peerKind == PeerKind.Legacy;
 
     /// <summary>Queues a message. If the queue is full, the message is lost.</summary>
-    public void Send(Message message) => _messages.Writer.TryWrite(message);
+    public void Send(Message message) => _sendQueue.Writer.TryWrite(message);
 
     public async Task RunAsync(NodeEventLoop<Message> loop, CancellationToken stop)
     {
         using var client = new XmlRpcClient(address);
-        while (await _messages.Reader.WaitToReadAsync(stop))
+        while (await _sendQueue.Reader.WaitToReadAsync(stop))
         {
             try
             {
-                await SendAsync(client, Dequeue(_kind == PeerKind.Ordo ? MaxMessagesPerCall : 1), loop, stop);
+                await SendBatchAsync(
+                    client,
+                    DequeueBatch(_peerKind == PeerKind.Ordo ? MaxMessagesPerCall : 1),
+                    loop,
+                    stop
+                );
             }
             catch (Exception error) when (error is IOException or XmlRpcFaultException)
             {
@@ -53,18 +58,18 @@ internal sealed class PeerLink(int peer, Uri address, PeerProtocol protocol, Nod
                 }
 
                 // Another kind of server may come back on that port, but a legacy primary is not probed again.
-                _kind = _kind == PeerKind.Legacy ? PeerKind.Legacy : PeerKind.Unknown;
+                _peerKind = _peerKind == PeerKind.Legacy ? PeerKind.Legacy : PeerKind.Unknown;
                 _lastLegacyUpdateId = 0;
-                Dequeue(MaxQueuedMessages);
+                DequeueBatch(MaxQueuedMessages);
                 await loop.OnDisconnectedAsync(Address.ForNode(peer), stop);
             }
         }
     }
 
-    private List<Message> Dequeue(int maxCount)
+    private List<Message> DequeueBatch(int maxCount)
     {
         List<Message> messages = [];
-        while (messages.Count < maxCount && _messages.Reader.TryRead(out var message))
+        while (messages.Count < maxCount && _sendQueue.Reader.TryRead(out var message))
         {
             messages.Add(message);
         }
@@ -72,7 +77,7 @@ internal sealed class PeerLink(int peer, Uri address, PeerProtocol protocol, Nod
         return messages;
     }
 
-    private async Task SendAsync(
+    private async Task SendBatchAsync(
         XmlRpcClient client,
         List<Message> batch,
         NodeEventLoop<Message> loop,
@@ -88,16 +93,20 @@ internal sealed class PeerLink(int peer, Uri address, PeerProtocol protocol, Nod
         // Heartbeats are also sent to a legacy server. Its faults show that it is still a running legacy server.
         if (!IsLegacy || batch is not [UpdateId { RequestIds.Count: > 0 }])
         {
-            _kind = await CallOrdoServerAsync(client, batch, stop);
+            _peerKind = await CallOrdoServerAsync(client, batch, stop);
         }
 
         if (IsLegacy)
         {
-            await loop.ReceiveAsync(Address.ForNode(peer), new LegacyServerDetected(), stop);
+            await loop.PostMessageAsync(Address.ForNode(peer), new LegacyServerDetected(), stop);
             if (batch is [UpdateId update] && (update.IsCommitted || update.Requester != peer))
             {
                 await UpdateLegacyServerAsync(client, update, stop);
-                await loop.ReceiveAsync(Address.ForNode(peer), new UpdateAck(update.View, update.Id, update.Id), stop);
+                await loop.PostMessageAsync(
+                    Address.ForNode(peer),
+                    new UpdateAck(update.View, update.Id, update.Id),
+                    stop
+                );
             }
         }
     }

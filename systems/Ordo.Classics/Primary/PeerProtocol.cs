@@ -184,9 +184,11 @@ internal sealed class PeerProtocol(OrderingProtocol protocol, NodeSettings setti
     /// <summary>The published methods pass some numbers as strings.</summary>
     private static long ParseParameter(object? parameter) =>
         long.TryParse($"{parameter}", NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-        && number <= NumberJumpFilter.MaxNumber
+        && number <= CounterJumpFilter.MaxCounterValue
             ? number
-            : throw CreateRejection($"Every parameter must be an integer from 0 to {NumberJumpFilter.MaxNumber}.");
+            : throw CreateRejection(
+                $"Every parameter must be an integer from 0 to {CounterJumpFilter.MaxCounterValue}."
+            );
 
     private static XmlRpcCall ToCall(object? entry) =>
         entry is Dictionary<string, object?> members

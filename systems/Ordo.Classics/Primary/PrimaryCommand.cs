@@ -12,14 +12,14 @@ namespace Ordo.Classics.Primary;
 internal static class PrimaryCommand
 {
     private const string LogFileName = "log.txt";
-    private const string ServerDetailsMethod = "get_all_server_details";
+    private const string GetServerDetailsMethod = "get_all_server_details";
 
     /// <summary>This is longer than a server lets a request wait, so that the server's explanation arrives.</summary>
     private static readonly TimeSpan ClientTimeout = TimeSpan.FromMinutes(3);
 
     public static CliCommand Create()
     {
-        var options = new SharedOptions();
+        var options = new SharedCliOptions();
         var processes = new Option<bool>("--processes")
         {
             Description = "Run each server in its own process, so that any of them can be killed.",
@@ -97,12 +97,12 @@ internal static class PrimaryCommand
     {
         var details = config.ServerNumbers.ToDictionary(
             server => $"{server}",
-            object? (server) => new object[] { config.Address, config.GetInternalPort(server) }
+            object? (server) => new object[] { config.Address, config.GetPeerPort(server) }
         );
         return XmlRpcServer.ListenAsync(
-            new IPEndPoint(config.Host, config.ControllerPort),
+            new IPEndPoint(config.ListenAddress, config.ControllerPort),
             (call, _) =>
-                call.Method == ServerDetailsMethod
+                call.Method == GetServerDetailsMethod
                     ? Task.FromResult<object?>(details)
                     : throw XmlRpcFaultException.NotSupported(call.Method),
             stop
@@ -112,7 +112,7 @@ internal static class PrimaryCommand
     private static CliCommand CreateServerCommand()
     {
         var number = CliOptions.NumberArgument("N", "The number of the server.", 1, PrimaryConfig.MaxServers);
-        var options = new SharedOptions();
+        var options = new SharedCliOptions();
         var command = new CliCommand("server", "Runs one of the servers.", "ordo classic primary server 2") { number };
         options.AddTo(command);
         command.SetServerAction(
@@ -171,22 +171,22 @@ internal static class PrimaryCommand
     }
 
     /// <summary>The command-line options that the controller and a single server have in common.</summary>
-    private sealed class SharedOptions
+    private sealed class SharedCliOptions
     {
-        private readonly Option<string?> _config = new("--config")
+        private readonly Option<string?> _configOption = new("--config")
         {
             Description = "The configuration file. Default ./config.json if it exists, otherwise three local servers.",
             HelpName = "FILE",
         };
 
-        private readonly Option<string> _data = new("--data")
+        private readonly Option<string> _dataDirectoryOption = new("--data")
         {
             Description = "The directory in which the servers store their state.",
             HelpName = "DIR",
             DefaultValueFactory = _ => Path.Combine("ordo-data", "primary"),
         };
 
-        private readonly Option<string> _protocol = new Option<string>("--protocol")
+        private readonly Option<string> _protocolOption = new Option<string>("--protocol")
         {
             Description =
                 "How requests are ordered. 'primary' needs a quorum of the servers. 'multicast' is Lamport's totally "
@@ -194,14 +194,14 @@ internal static class PrimaryCommand
             DefaultValueFactory = _ => "primary",
         }.AcceptOnlyFromAmong("primary", "multicast");
 
-        private readonly Option<TimeSpan?> _failureTimeout = CliOptions.SecondsOption(
+        private readonly Option<TimeSpan?> _failureTimeoutOption = CliOptions.SecondsOption(
             "--failure-timeout",
             "How long a server may be silent before the others consider it down. Default 1.",
             min: 0.5,
             max: 60
         );
 
-        private Option[] All => [_config, _data, _protocol, _failureTimeout];
+        private Option[] All => [_configOption, _dataDirectoryOption, _protocolOption, _failureTimeoutOption];
 
         public void AddTo(Command command) => Array.ForEach(All, command.Add);
 
@@ -211,10 +211,10 @@ internal static class PrimaryCommand
             var isChildProcess = parseResult.Tokens.Any(token => token.Value == ParentWatcher.ChildArgument);
             Action<string> warn = isChildProcess ? _ => { } : StandardError.WriteLine;
             return new ServerOptions(
-                PrimaryConfig.Read(parseResult.GetValue(_config), warn),
-                new DataDirectory(parseResult.GetRequiredValue(_data)),
-                Enum.Parse<OrderingProtocol>(parseResult.GetRequiredValue(_protocol), ignoreCase: true),
-                parseResult.GetValue(_failureTimeout) ?? NodeSettings.DefaultFailureTimeout
+                PrimaryConfig.Read(parseResult.GetValue(_configOption), warn),
+                new DataDirectory(parseResult.GetRequiredValue(_dataDirectoryOption)),
+                Enum.Parse<OrderingProtocol>(parseResult.GetRequiredValue(_protocolOption), ignoreCase: true),
+                parseResult.GetValue(_failureTimeoutOption) ?? NodeSettings.DefaultFailureTimeout
             );
         }
 

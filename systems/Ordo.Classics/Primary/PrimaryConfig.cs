@@ -23,23 +23,23 @@ internal sealed record PrimaryConfig
 
     public int ServerCount { get; init; } = 3;
 
-    public int StartPort { get; init; } = 5485;
+    public int FirstServerPort { get; init; } = 5485;
 
     public IEnumerable<int> ServerNumbers => Enumerable.Range(1, ServerCount);
 
     /// <summary>The address on which all ports listen.</summary>
-    public IPAddress Host => Address == "localhost" ? IPAddress.Loopback : IPAddress.Parse(Address);
+    public IPAddress ListenAddress => Address == "localhost" ? IPAddress.Loopback : IPAddress.Parse(Address);
 
-    public int GetInternalPort(int server) => StartPort + server - 1;
+    public int GetPeerPort(int server) => FirstServerPort + server - 1;
 
-    public int GetClientPort(int server) => GetInternalPort(server) + ClientPortOffset;
+    public int GetClientPort(int server) => GetPeerPort(server) + ClientPortOffset;
 
     /// <summary>Returns where the other servers reach a server.</summary>
-    public Uri GetInternalUri(int server)
+    public Uri GetPeerUri(int server)
     {
-        var isWildcardAddress = Host.Equals(IPAddress.Any) || Host.Equals(IPAddress.IPv6Any);
+        var isWildcardAddress = ListenAddress.Equals(IPAddress.Any) || ListenAddress.Equals(IPAddress.IPv6Any);
         return new Uri(
-            $"http://{new IPEndPoint(isWildcardAddress ? IPAddress.Loopback : Host, GetInternalPort(server))}"
+            $"http://{new IPEndPoint(isWildcardAddress ? IPAddress.Loopback : ListenAddress, GetPeerPort(server))}"
         );
     }
 
@@ -91,7 +91,7 @@ internal sealed record PrimaryConfig
                     config = config with { ServerCount = ReadInteger(property) };
                     break;
                 case "PORT_START_RANGE":
-                    config = config with { StartPort = ReadInteger(property) };
+                    config = config with { FirstServerPort = ReadInteger(property) };
                     break;
                 default:
                     warn(
@@ -131,12 +131,12 @@ internal sealed record PrimaryConfig
         }
 
         var maxStartPort = IPEndPoint.MaxPort - ClientPortOffset - ServerCount + 1;
-        if (StartPort < 1 || StartPort > maxStartPort)
+        if (FirstServerPort < 1 || FirstServerPort > maxStartPort)
         {
-            return $"PORT_START_RANGE is {StartPort}. Use 1 to {maxStartPort}.";
+            return $"PORT_START_RANGE is {FirstServerPort}. Use 1 to {maxStartPort}.";
         }
 
-        var serverPorts = ServerNumbers.Select(GetInternalPort).Concat(ServerNumbers.Select(GetClientPort));
+        var serverPorts = ServerNumbers.Select(GetPeerPort).Concat(ServerNumbers.Select(GetClientPort));
         if (ControllerPort is < 1 or > IPEndPoint.MaxPort || serverPorts.Contains(ControllerPort))
         {
             return $"MASTER_PORT is {ControllerPort}. Use a port from 1 to {IPEndPoint.MaxPort} that no server uses.";

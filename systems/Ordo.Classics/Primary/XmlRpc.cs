@@ -35,21 +35,23 @@ internal static class XmlRpc
     private const int MaxDepth = 32;
 
     public static byte[] WriteCall(XmlRpcCall call) =>
-        Write(new XElement("methodCall", new XElement("methodName", call.Method), WriteParameters(call.Parameters)));
+        SerializeDocument(
+            new XElement("methodCall", new XElement("methodName", call.Method), WriteParameters(call.Parameters))
+        );
 
     public static byte[] WriteResponse(object? result) =>
-        Write(new XElement("methodResponse", WriteParameters([result])));
+        SerializeDocument(new XElement("methodResponse", WriteParameters([result])));
 
     public static byte[] WriteFault(XmlRpcFaultException fault)
     {
         var members = new Dictionary<string, object?> { ["faultCode"] = fault.Code, ["faultString"] = fault.Message };
-        return Write(new XElement("methodResponse", new XElement("fault", WriteValue(members))));
+        return SerializeDocument(new XElement("methodResponse", new XElement("fault", WriteValue(members))));
     }
 
     /// <exception cref="XmlException">The body is not an XML-RPC call.</exception>
     public static XmlRpcCall ReadCall(byte[] body)
     {
-        var call = Read(body, "methodCall");
+        var call = ParseDocument(body, "methodCall");
         return new XmlRpcCall(GetRequiredChild(call, "methodName").Value, ReadParameters(call));
     }
 
@@ -57,7 +59,7 @@ internal static class XmlRpc
     /// <exception cref="XmlRpcFaultException">The response is a fault.</exception>
     public static object? ReadResponse(byte[] body)
     {
-        var response = Read(body, "methodResponse");
+        var response = ParseDocument(body, "methodResponse");
         if (response.Element("fault") is not { } fault)
         {
             return ReadParameters(response).FirstOrDefault();
@@ -70,7 +72,7 @@ internal static class XmlRpc
         );
     }
 
-    private static byte[] Write(XElement root)
+    private static byte[] SerializeDocument(XElement root)
     {
         // .NET writes a space in an empty element, and the published protocol has none. Text cannot contain '<'.
         var text = root.ToString(SaveOptions.DisableFormatting).Replace("<nil />", "<nil/>", StringComparison.Ordinal);
@@ -89,7 +91,7 @@ internal static class XmlRpc
                 int or long and >= int.MinValue and <= int.MaxValue => new XElement("int", value),
                 long => new XElement("i8", value),
                 string => new XElement("string", value),
-                Dictionary<string, object?> members => new XElement("struct", members.Select(WriteMember)),
+                Dictionary<string, object?> members => new XElement("struct", members.Select(WriteStructMember)),
                 IEnumerable items => new XElement(
                     "array",
                     new XElement("data", items.Cast<object?>().Select(WriteValue))
@@ -98,10 +100,10 @@ internal static class XmlRpc
             }
         );
 
-    private static XElement WriteMember(KeyValuePair<string, object?> member) =>
+    private static XElement WriteStructMember(KeyValuePair<string, object?> member) =>
         new("member", new XElement("name", member.Key), WriteValue(member.Value));
 
-    private static XElement Read(byte[] body, string rootName)
+    private static XElement ParseDocument(byte[] body, string rootName)
     {
         // The depth is checked first, because building a deep tree takes quadratic time. The reader rejects DTDs.
         using (var scanner = XmlReader.Create(new MemoryStream(body)))

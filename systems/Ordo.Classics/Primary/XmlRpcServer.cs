@@ -24,12 +24,12 @@ internal static class XmlRpcServer
         var host = new KestrelHost();
         host.ConfigureLimits(limits => limits.MaxRequestBodySize = maxBodyBytes);
         host.ListenHttp(address);
-        host.MapRoutes(app => app.Run(context => ServeAsync(context, handler, host.Stopping)));
+        host.MapRoutes(app => app.Run(context => HandleRequestAsync(context, handler, host.Stopping)));
         await host.StartAsync(cancellation);
         return host;
     }
 
-    private static async Task ServeAsync(HttpContext context, CallHandler handler, CancellationToken stopping)
+    private static async Task HandleRequestAsync(HttpContext context, CallHandler handler, CancellationToken stopping)
     {
         if (!HttpMethods.IsPost(context.Request.Method))
         {
@@ -45,7 +45,7 @@ internal static class XmlRpcServer
         {
             using var body = new MemoryStream();
             await context.Request.Body.CopyToAsync(body, linkedCancellation.Token);
-            var response = await CallAsync(body.ToArray(), handler, linkedCancellation.Token);
+            var response = await InvokeHandlerAsync(body.ToArray(), handler, linkedCancellation.Token);
             context.Response.ContentType = XmlRpc.ContentType;
             context.Response.ContentLength = response.Length;
             await context.Response.Body.WriteAsync(response, linkedCancellation.Token);
@@ -60,7 +60,11 @@ internal static class XmlRpcServer
         }
     }
 
-    private static async Task<byte[]> CallAsync(byte[] body, CallHandler handler, CancellationToken cancellation)
+    private static async Task<byte[]> InvokeHandlerAsync(
+        byte[] body,
+        CallHandler handler,
+        CancellationToken cancellation
+    )
     {
         try
         {

@@ -6,11 +6,11 @@ using Ordo.Raft;
 namespace Ordo.Classics.Raft;
 
 /// <summary>A call to another server, and the message of the machine that it stands for.</summary>
-internal sealed record PeerCall(MemberId To, RaftMessage Message, IMessage Request)
+internal sealed record PeerCall(MemberId To, RaftMessage RaftMessage, IMessage GrpcRequest)
 {
     /// <summary>What the answer to a <see cref="RequestVoteRequest"/> says to the machine.</summary>
     public RaftMessage ToRaftMessage(RequestVoteResponse response) =>
-        new VoteReply(new(Math.Max(response.Term, Message.Term.Value)), response.Result);
+        new VoteReply(new(Math.Max(response.Term, RaftMessage.Term.Value)), response.Result);
 
     /// <summary>What the answer to an <see cref="AppendEntriesRequest"/> says to the machine.</summary>
     /// <remarks>
@@ -18,9 +18,9 @@ internal sealed record PeerCall(MemberId To, RaftMessage Message, IMessage Reque
     /// for.
     /// </remarks>
     public RaftMessage ToRaftMessage(AppendEntriesResponse response) =>
-        (Message, response.Success) switch
+        (RaftMessage, response.Success) switch
         {
-            _ when response.Term > Message.Term.Value => new VoteReply(new(response.Term), Granted: false), // Nothing else of it counts.
+            _ when response.Term > RaftMessage.Term.Value => new VoteReply(new(response.Term), Granted: false), // Nothing else of it counts.
             (Heartbeat heartbeat, true) => new HeartbeatReply(
                 heartbeat.Term,
                 heartbeat.Round,
@@ -43,6 +43,6 @@ internal sealed record PeerCall(MemberId To, RaftMessage Message, IMessage Reque
                 default,
                 default
             ),
-            _ => new VoteReply(Message.Term, Granted: false), // It refuses what nobody may, and would do so again at once.
+            _ => new VoteReply(RaftMessage.Term, Granted: false), // It refuses what nobody may, and would do so again at once.
         };
 }

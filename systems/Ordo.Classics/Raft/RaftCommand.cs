@@ -73,7 +73,7 @@ internal static class RaftCommand
         {
             var servers = RaftConfig.Read(path);
             return servers
-                .Members.Select(member => servers[member].Id)
+                .MemberIds.Select(member => servers[member].Id)
                 .Select(id => (id, (IReadOnlyList<string>)[SystemCommand.Name, "raft", $"{id}", "--config", path]));
         }
     }

@@ -25,7 +25,7 @@ internal sealed class RaftConfig
     private readonly List<RaftServerConfig> _servers = [];
 
     /// <summary>The machine's names for the servers: their places, from 1 on.</summary>
-    public IReadOnlyList<MemberId> Members =>
+    public IReadOnlyList<MemberId> MemberIds =>
         [.. Enumerable.Range(1, _servers.Count).Select(number => new MemberId(number))];
 
     public RaftServerConfig this[MemberId member] => _servers[member.Value - 1];

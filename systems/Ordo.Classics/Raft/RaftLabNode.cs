@@ -30,7 +30,7 @@ internal sealed class RaftLabNode
     private readonly SeededRandom _random;
     private readonly StateChangePrinter _statePrinter;
     private readonly Action<string> _warn;
-    private readonly Dictionary<string, string> _values = [];
+    private readonly Dictionary<string, string> _keyValueStore = [];
     private readonly Dictionary<LogIndex, (Term Term, TaskCompletionSource<bool> Completion)> _pendingWrites = [];
     private List<PeerCall> _outgoingCalls = [];
     private MemberId _votedFor;
@@ -57,7 +57,7 @@ internal sealed class RaftLabNode
         _statePrinter = new StateChangePrinter(print);
         _warn = warn;
         _random = new SeededRandom(seed);
-        _raft = new RaftMachine(CreateOptions(config, self), RaftRecoveredState.Empty, _random.NextUInt64(), now);
+        _raft = new RaftMachine(CreateRaftOptions(config, self), RaftRecoveredState.Empty, _random.NextUInt64(), now);
         EndStep();
     }
 
@@ -79,7 +79,7 @@ internal sealed class RaftLabNode
         : null;
 
     /// <summary>What is committed and applied here.</summary>
-    public IReadOnlyDictionary<string, string> Values => _values;
+    public IReadOnlyDictionary<string, string> KeyValueStore => _keyValueStore;
 
     private bool HasLostElection => _raft.Role == RaftRole.Candidate && _raft.Term == _lostElectionTerm;
 
@@ -116,7 +116,7 @@ internal sealed class RaftLabNode
 
     public AppendEntriesResponse HandleAppendEntries(AppendEntriesRequest request, Instant now)
     {
-        var accepted = TryAppend(request, now);
+        var accepted = TryAppendEntries(request, now);
         return new AppendEntriesResponse { Term = Term, Success = accepted };
     }
 
@@ -156,7 +156,7 @@ internal sealed class RaftLabNode
         return calls;
     }
 
-    private bool TryAppend(AppendEntriesRequest request, Instant now)
+    private bool TryAppendEntries(AppendEntriesRequest request, Instant now)
     {
         var leader = _config.FindMemberId(request.LeaderId);
         if (!IsValidSenderAndTerm(leader, request.LeaderTerm) || IsSecondLeader(leader, request.LeaderTerm))
@@ -216,11 +216,11 @@ internal sealed class RaftLabNode
     /// The lab has no pre-vote and no conflict hints, and its leader keeps its role without a quorum. It has no no-op
     /// entries either, and its vote rule rejects some logs that Raft accepts, so a no-op is appended only when needed.
     /// </summary>
-    private static RaftOptions CreateOptions(RaftConfig config, MemberId self) =>
+    private static RaftOptions CreateRaftOptions(RaftConfig config, MemberId self) =>
         new()
         {
             Self = self,
-            Voters = config.Members,
+            Voters = config.MemberIds,
             ElectionTimeoutMin = ElectionTimeoutMin,
             ElectionTimeoutMax = ElectionTimeoutMax,
             HeartbeatInterval = TimeSpan.FromMilliseconds(50),
@@ -258,7 +258,7 @@ internal sealed class RaftLabNode
                 }
             }
 
-            effects.CommittedEntries.ForEach(Apply);
+            effects.CommittedEntries.ForEach(ApplyEntry);
             batch = effects.BatchToPersist;
             _votedFor = batch?.VotedFor ?? _votedFor;
             _statePrinter.PrintChanges(Role, _raft.Term, _votedFor.IsNone ? null : _config[_votedFor].Id);
@@ -271,11 +271,11 @@ internal sealed class RaftLabNode
         return response;
     }
 
-    private void Apply(Ordo.Raft.RaftEntry entry)
+    private void ApplyEntry(Ordo.Raft.RaftEntry entry)
     {
         if (RaftMessageMapper.DecodeSetCommand(entry) is var (key, value))
         {
-            _values[key] = value;
+            _keyValueStore[key] = value;
         }
 
         if (_pendingWrites.Remove(entry.Index, out var write))

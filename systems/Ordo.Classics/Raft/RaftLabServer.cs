@@ -45,7 +45,7 @@ internal sealed class RaftLabServer : IAsyncDisposable
     {
         (_config, _self, _print) = (config, self, print);
         _timer = new Timer(_ => OnTimer());
-        _channels = [.. config.Members.Select(member => GrpcChannelFactory.Create(config[member].Address.ToUri()))];
+        _channels = [.. config.MemberIds.Select(member => GrpcChannelFactory.Create(config[member].Address.ToUri()))];
         var address = config[self].Address;
         _host.ListenGrpc(KestrelHost.ResolveEndPoint(address), $"{address}");
         _host.AddGrpcService(new RaftGrpcService(this), MaxMessageBytes);
@@ -192,7 +192,7 @@ internal sealed class RaftLabServer : IAsyncDisposable
         {
             return leader.IsNone || leader == _self
                 ? new SetValResponse { Success = await commitTask.WaitAsync(WriteTimeout) }
-                : await ForwardAsync(leader, request);
+                : await ForwardToLeaderAsync(leader, request);
         }
         catch (Exception failure) when (failure is TimeoutException or RpcException)
         {
@@ -204,7 +204,7 @@ internal sealed class RaftLabServer : IAsyncDisposable
     public GetValResponse GetValue(GetValRequest request) =>
         RunStep(
             (node, _) =>
-                node.Values.TryGetValue(request.Key, out var value)
+                node.KeyValueStore.TryGetValue(request.Key, out var value)
                     ? new GetValResponse { Success = true, Value = value }
                     : new GetValResponse { Value = "None" }
         );
@@ -224,7 +224,7 @@ internal sealed class RaftLabServer : IAsyncDisposable
     private RaftService.RaftServiceClient CreatePeerClient(MemberId server) => new(_channels[server.Value - 1]);
 
     /// <summary>Forwards a write on <c>ClientService</c>, because a legacy leader accepts it only there.</summary>
-    private async Task<SetValResponse> ForwardAsync(MemberId leader, SetValRequest request)
+    private async Task<SetValResponse> ForwardToLeaderAsync(MemberId leader, SetValRequest request)
     {
         var client = new ClientService.ClientServiceClient(_channels[leader.Value - 1]);
         return await client.SetValAsync(request, deadline: DateTime.UtcNow + WriteTimeout);
@@ -264,10 +264,10 @@ internal sealed class RaftLabServer : IAsyncDisposable
         try
         {
             var (client, deadline) = (CreatePeerClient(call.To), DateTime.UtcNow + PeerTimeout);
-            var response = call.Request is RequestVoteRequest vote
+            var response = call.GrpcRequest is RequestVoteRequest vote
                 ? call.ToRaftMessage(await client.RequestVoteAsync(vote, deadline: deadline))
                 : call.ToRaftMessage(
-                    await client.AppendEntriesAsync((AppendEntriesRequest)call.Request, deadline: deadline)
+                    await client.AppendEntriesAsync((AppendEntriesRequest)call.GrpcRequest, deadline: deadline)
                 );
             RunStep((node, now) => node.Receive(call.To, response, now));
         }

@@ -5,15 +5,15 @@ namespace Ordo.Classics.Raft;
 /// <summary>Prints the lab's lines about role, term and vote whenever one of them has changed.</summary>
 internal sealed class StateChangePrinter(Action<string> print)
 {
-    private (RaftRole Role, Term Term) _state = (RaftRole.Follower, new(-1));
-    private (Term Term, int? VotedFor) _vote;
+    private (RaftRole Role, Term Term) _lastPrintedState = (RaftRole.Follower, new(-1));
+    private (Term Term, int? VotedFor) _lastPrintedVote;
 
     /// <param name="role">What the server is now.</param>
     /// <param name="term">In which term.</param>
     /// <param name="votedFor">The id of the server that has its vote in that term.</param>
     public void PrintChanges(RaftRole role, Term term, int? votedFor)
     {
-        var last = _state;
+        var last = _lastPrintedState;
         var hasChanged = last != (role, term);
         if (hasChanged && last.Role == RaftRole.Candidate)
         {
@@ -26,7 +26,7 @@ internal sealed class StateChangePrinter(Action<string> print)
             PrintState(role, term);
         }
 
-        if (votedFor is not null && _vote != (term, votedFor))
+        if (votedFor is not null && _lastPrintedVote != (term, votedFor))
         {
             print($"Voted for node {votedFor}");
         }
@@ -36,7 +36,7 @@ internal sealed class StateChangePrinter(Action<string> print)
             PrintState(role, term);
         }
 
-        (_state, _vote) = ((role, term), (term, votedFor));
+        (_lastPrintedState, _lastPrintedVote) = ((role, term), (term, votedFor));
     }
 
     private void PrintState(RaftRole role, Term term) =>

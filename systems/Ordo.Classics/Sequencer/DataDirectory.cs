@@ -7,9 +7,9 @@ namespace Ordo.Classics.Sequencer;
 /// <summary>The data directory. It contains the journals <c>sequencer</c> and <c>server-PORT</c>.</summary>
 internal sealed class DataDirectory
 {
-    private const string SequencerName = "sequencer";
-    private const string ServerPrefix = "server-";
-    private const string ResetHint = "Choose an empty directory with --data. IDs start at 1 there.";
+    private const string SequencerDirectoryName = "sequencer";
+    private const string ServerDirectoryPrefix = "server-";
+    private const string EmptyDirectoryHint = "Choose an empty directory with --data. IDs start at 1 there.";
 
     private readonly string _path;
 
@@ -20,19 +20,20 @@ internal sealed class DataDirectory
         foreach (var entry in Directory.Exists(path) ? Directory.GetFileSystemEntries(path) : [])
         {
             var name = Path.GetFileName(entry);
-            var isJournal = name == SequencerName || name.StartsWith(ServerPrefix, StringComparison.Ordinal);
+            var isJournal =
+                name == SequencerDirectoryName || name.StartsWith(ServerDirectoryPrefix, StringComparison.Ordinal);
             var isFromOperatingSystem = name == "lost+found" || name.StartsWith('.');
             if (!isJournal && !isFromOperatingSystem)
             {
                 throw new CommandException(
                     $"The data directory {path} contains '{name}', so it belongs to another program or to an earlier "
-                        + $"version of the sequencer. {ResetHint}"
+                        + $"version of the sequencer. {EmptyDirectoryHint}"
                 );
             }
         }
     }
 
-    private string SequencerPath => Path.Combine(_path, SequencerName);
+    private string SequencerPath => Path.Combine(_path, SequencerDirectoryName);
 
     /// <summary>Opens the sequencer's journal and restores the sequencer, so that it repeats no known ID.</summary>
     /// <remarks>
@@ -47,7 +48,7 @@ internal sealed class DataDirectory
     /// <param name="continueAfter">The last ID that was issued according to the user, or null.</param>
     /// <param name="node">The restored sequencer.</param>
     /// <exception cref="CommandException">A journal cannot be used, or the last ID is unknown.</exception>
-    public Journal OpenSequencer(
+    public Journal OpenSequencerJournal(
         IEnumerable<int> ports,
         int window,
         bool hasExternalServers,
@@ -55,11 +56,11 @@ internal sealed class DataDirectory
         out SequencerNode node
     )
     {
-        return NodeDirectory.Open(SequencerPath, ResetHint, Restore, out node);
+        return NodeDirectory.OpenJournal(SequencerPath, EmptyDirectoryHint, Restore, out node);
 
         SequencerNode Restore(Journal journal, IReadOnlyList<byte[]> records)
         {
-            var saved = SequencerRecord.Read(records);
+            var saved = SequencerStateRecord.Read(records);
             var isCounterUnknown = records.Count == 0 && continueAfter is null;
             if (isCounterUnknown && hasExternalServers)
             {
@@ -82,20 +83,29 @@ internal sealed class DataDirectory
             // Even a counter of 0 is stored before any server runs. Anyone can make a server deliver ID 1, and the next
             // start must not mistake that for a lost counter.
             var record = saved.ToBytes();
-            journal.Write([record], replacesRecords: true);
+            journal.WriteBatch([record], replacesRecords: true);
             return new SequencerNode(ports, [record], window);
         }
     }
 
     /// <summary>Opens a server's journal and restores the server from it.</summary>
     /// <exception cref="CommandException">The journal is in use or damaged.</exception>
-    public Journal OpenServer(int port, out ServerNode node) =>
-        OpenServer(Path.Combine(_path, ServerPrefix + port), out node);
+    public Journal OpenServerJournal(int port, out DeliveryServerNode node) =>
+        OpenServerJournal(Path.Combine(_path, ServerDirectoryPrefix + port), out node);
 
-    private static Journal OpenServer(string directory, out ServerNode node) =>
-        NodeDirectory.Open(directory, ResetHint, (_, records) => new ServerNode(records), out node);
+    private static Journal OpenServerJournal(string directory, out DeliveryServerNode node) =>
+        NodeDirectory.OpenJournal(
+            directory,
+            EmptyDirectoryHint,
+            (_, records) => new DeliveryServerNode(records),
+            out node
+        );
 
-    private static SequencerRecord AdvanceCounterTo(long lastId, SequencerRecord saved, IEnumerable<int> ports)
+    private static SequencerStateRecord AdvanceCounterTo(
+        long lastId,
+        SequencerStateRecord saved,
+        IEnumerable<int> ports
+    )
     {
         // An option that stayed in a start script would hide the next loss of the counter.
         if (lastId < saved.LastIssuedId)
@@ -117,18 +127,20 @@ internal sealed class DataDirectory
             acknowledged[port] = lastId;
         }
 
-        return new SequencerRecord(LastIssuedId: lastId, LastRespondedId: lastId, acknowledged);
+        return new SequencerStateRecord(LastIssuedId: lastId, LastRespondedId: lastId, acknowledged);
     }
 
     /// <summary>Raises the counter to the last ID of any server in this directory, whether configured or not.</summary>
-    private SequencerRecord AdvanceCounterFromLocalServers(SequencerRecord saved, bool isCounterUnknown)
+    private SequencerStateRecord AdvanceCounterFromLocalServers(SequencerStateRecord saved, bool isCounterUnknown)
     {
-        foreach (var directory in Directory.GetDirectories(_path, ServerPrefix + "*").Order(StringComparer.Ordinal))
+        foreach (
+            var directory in Directory.GetDirectories(_path, ServerDirectoryPrefix + "*").Order(StringComparer.Ordinal)
+        )
         {
-            using var journal = OpenServer(directory, out var server);
+            using var journal = OpenServerJournal(directory, out var server);
             if (isCounterUnknown && server.LastDeliveredId > 0)
             {
-                var port = Path.GetFileName(directory)[ServerPrefix.Length..];
+                var port = Path.GetFileName(directory)[ServerDirectoryPrefix.Length..];
                 throw new CommandException(
                     $"Server {port} has delivered ID {server.LastDeliveredId}, but the sequencer has no record of it and "
                         + $"would issue it again. Restore {SequencerPath}, or pass the last ID that was issued with "

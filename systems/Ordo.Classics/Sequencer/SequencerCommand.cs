@@ -16,7 +16,7 @@ internal static class SequencerCommand
     private const int MaxQueuedLines = 100_000;
 
     /// <summary>The highest value of <c>--continue-after</c>. It leaves more IDs than can ever be issued.</summary>
-    private const long MaxContinueAfter = 1_000_000_000_000_000_000;
+    private const long MaxContinueAfterId = 1_000_000_000_000_000_000;
 
     private enum ServerPlacement
     {
@@ -54,7 +54,7 @@ internal static class SequencerCommand
             "The last ID that was issued. Pass it once if the counter is lost or outdated, and pass 0 on the first "
                 + "start with --external-servers.",
             0,
-            MaxContinueAfter
+            MaxContinueAfterId
         );
         var command = new CliCommand(
             "sequencer",
@@ -118,17 +118,17 @@ internal static class SequencerCommand
         CancellationToken stop
     )
     {
-        var window = SequencerHost.ComputeWindowSize(config.ServerCount);
+        var window = SequencerHost.ComputeSendWindowSize(config.ServerCount);
         var data = new DataDirectory(dataPath);
         var hasExternalServers = placement == ServerPlacement.External;
-        using var journal = data.OpenSequencer(
+        using var journal = data.OpenSequencerJournal(
             config.ServerPorts,
             window,
             hasExternalServers,
             continueAfter,
             out var node
         );
-        using var clients = SequencerHost.Listen(config.Address);
+        using var clients = SequencerHost.Listen(config.SequencerAddress);
         var sequencer = new SequencerHost(node, journal, config.ServerAddresses, print);
         await (
             placement switch
@@ -241,7 +241,7 @@ internal static class SequencerCommand
     {
         var sequencer = CliOptions.AddressOption(
             "--sequencer",
-            $"The sequencer's address. Default {SequencerConfig.Default.Address}."
+            $"The sequencer's address. Default {SequencerConfig.Default.SequencerAddress}."
         );
         var command = new CliCommand(
             "client",

@@ -5,7 +5,7 @@ using Ordo.CommandLine;
 namespace Ordo.Classics.Sequencer;
 
 /// <summary>Where the sequencer and its servers listen.</summary>
-internal sealed record SequencerConfig(IPAddress Host, int SequencerPort, int StartPort, int ServerCount)
+internal sealed record SequencerConfig(IPAddress Host, int SequencerPort, int FirstServerPort, int ServerCount)
 {
     public const int MaxServers = 1000;
 
@@ -20,9 +20,9 @@ internal sealed record SequencerConfig(IPAddress Host, int SequencerPort, int St
 
     public static SequencerConfig Default { get; } = new(IPAddress.Loopback, 6000, 7000, 48);
 
-    public IPEndPoint Address => new(Host, SequencerPort);
+    public IPEndPoint SequencerAddress => new(Host, SequencerPort);
 
-    public IEnumerable<int> ServerPorts => Enumerable.Range(StartPort, ServerCount);
+    public IEnumerable<int> ServerPorts => Enumerable.Range(FirstServerPort, ServerCount);
 
     public IEnumerable<IPEndPoint> ServerAddresses => ServerPorts.Select(port => new IPEndPoint(Host, port));
 
@@ -66,11 +66,11 @@ internal sealed record SequencerConfig(IPAddress Host, int SequencerPort, int St
     /// <exception cref="CommandException">The ports overlap or are out of range.</exception>
     public SequencerConfig EnsureValid()
     {
-        var lastPort = StartPort + ServerCount - 1;
-        return lastPort <= IPEndPoint.MaxPort && (SequencerPort < StartPort || SequencerPort > lastPort)
+        var lastPort = FirstServerPort + ServerCount - 1;
+        return lastPort <= IPEndPoint.MaxPort && (SequencerPort < FirstServerPort || SequencerPort > lastPort)
             ? this
             : throw new CommandException(
-                $"{ServerCount} servers need the ports from {StartPort} to {lastPort}. "
+                $"{ServerCount} servers need the ports from {FirstServerPort} to {lastPort}. "
                     + $"The range must not exceed {IPEndPoint.MaxPort} or include the sequencer's port {SequencerPort}."
             );
     }

@@ -24,14 +24,14 @@ internal sealed class SequencerHost
 
     public SequencerHost(SequencerNode node, Journal journal, IEnumerable<IPEndPoint> servers, Action<string> print)
     {
-        _loop = new NodeEventLoop<SequencerMessage>(node, journal, Send, print);
+        _loop = new NodeEventLoop<SequencerMessage>(node, journal, SendToServer, print);
         _senders = servers.ToDictionary(server => (long)server.Port, server => new ServerSender(server, _loop, print));
         _print = print;
     }
 
     /// <summary>Returns the largest window whose connections fit into half of the connection table.</summary>
     /// <exception cref="CommandException">The process may not open enough files.</exception>
-    public static int ComputeWindowSize(int serverCount)
+    public static int ComputeSendWindowSize(int serverCount)
     {
         // A server in this process needs three descriptors for its port and its journal. They come from the half
         // of the outgoing budget that the windows leave.
@@ -48,11 +48,14 @@ internal sealed class SequencerHost
     {
         _print("Sequencer is now accepting connections...");
         var senders = _senders.Values.Select(sender => (Func<CancellationToken, Task>)sender.RunAsync);
-        return TaskGroup.RunAsync([_loop.RunAsync, .. senders, token => clients.RunAsync(ServeAsync, token)], stop);
+        return TaskGroup.RunAsync(
+            [_loop.RunAsync, .. senders, token => clients.RunAsync(ServeClientAsync, token)],
+            stop
+        );
     }
 
     /// <summary>Discards the client's input. Closing with unread input would reset the connection.</summary>
-    private static async Task DrainAsync(Socket client)
+    private static async Task DiscardClientInputAsync(Socket client)
     {
         using var timeout = new CancellationTokenSource(CloseTimeout);
         var buffer = new byte[WireFormat.MaxMessageBytes];
@@ -63,19 +66,19 @@ internal sealed class SequencerHost
     }
 
     /// <summary>Serves a client. The connection itself is the request, because some clients send nothing.</summary>
-    private async Task ServeAsync(Socket client, ConnectionTable.Entry entry, CancellationToken cancellation)
+    private async Task ServeClientAsync(Socket client, ConnectionTable.Entry entry, CancellationToken cancellation)
     {
         entry.MarkActive();
         var from = (IPEndPoint)client.RemoteEndPoint!;
         _print($"Getid Req Received from client {from.Port} {from.Address}");
-        var response = await _loop.RequestAsync(SequencerMessage.Request, cancellation);
-        await client.SendAsync(WireFormat.Encode(response.Id), cancellation);
+        var response = await _loop.SubmitRequestAsync(SequencerMessage.Request, cancellation);
+        await client.SendAsync(WireFormat.EncodeId(response.Id), cancellation);
         _print("And back to client");
 
         // The side that closes first enters TIME_WAIT. Here that does not use up the client's ephemeral ports.
         client.Shutdown(SocketShutdown.Send);
-        await DrainAsync(client);
+        await DiscardClientInputAsync(client);
     }
 
-    private void Send(Address to, SequencerMessage message) => _senders[to.Number].Send(message.Id);
+    private void SendToServer(Address to, SequencerMessage message) => _senders[to.Number].Send(message.Id);
 }

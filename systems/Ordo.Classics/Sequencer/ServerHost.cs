@@ -7,17 +7,17 @@ using Ordo.Systems.Hosting;
 
 namespace Ordo.Classics.Sequencer;
 
-/// <summary>Connects a <see cref="ServerNode"/> to its port. Each connection carries one ID.</summary>
+/// <summary>Connects a <see cref="DeliveryServerNode"/> to its port. Each connection carries one ID.</summary>
 internal sealed class ServerHost
 {
     /// <summary>Enough for a full hold-back queue and as many connections that have not sent an ID yet.</summary>
-    public const int MaxConnections = 2 * ServerNode.MaxHoldBackQueueLength;
+    public const int MaxConnections = 2 * DeliveryServerNode.MaxHoldBackQueueLength;
 
     private readonly NodeEventLoop<SequencerMessage> _loop;
     private readonly int _port;
     private readonly Action<string> _print;
 
-    private ServerHost(ServerNode node, Journal journal, int port, Action<string> print)
+    private ServerHost(DeliveryServerNode node, Journal journal, int port, Action<string> print)
     {
         _loop = new NodeEventLoop<SequencerMessage>(
             node,
@@ -38,16 +38,23 @@ internal sealed class ServerHost
         CancellationToken stop
     )
     {
-        using var journal = data.OpenServer(address.Port, out var node);
+        using var journal = data.OpenServerJournal(address.Port, out var node);
 
         // There are more handlers than connections, so silent connections are evicted before they use up the handlers.
         using var listener = new SocketListener(address, MaxConnections, maxHandlers: 2 * MaxConnections);
         var host = new ServerHost(node, journal, address.Port, print);
         print($"Listenning on server: {address.Port}"); // The original's spelling.
-        await TaskGroup.RunAsync([host._loop.RunAsync, token => listener.RunAsync(host.ServeAsync, token)], stop);
+        await TaskGroup.RunAsync(
+            [host._loop.RunAsync, token => listener.RunAsync(host.ServeConnectionAsync, token)],
+            stop
+        );
     }
 
-    private async Task ServeAsync(Socket connection, ConnectionTable.Entry entry, CancellationToken cancellation)
+    private async Task ServeConnectionAsync(
+        Socket connection,
+        ConnectionTable.Entry entry,
+        CancellationToken cancellation
+    )
     {
         // The message has no terminator and the sender keeps the connection open, so one read is the message.
         var buffer = new byte[WireFormat.MaxMessageBytes];
@@ -60,10 +67,10 @@ internal sealed class ServerHost
         entry.MarkActive();
         var sender = (IPEndPoint)connection.RemoteEndPoint!;
         _print($"Sequencer is sending request for port {_port} from  ('{sender.Address}', {sender.Port})");
-        var response = await _loop.RequestAsync(SequencerMessage.Broadcast(id), cancellation);
+        var response = await _loop.SubmitRequestAsync(SequencerMessage.Broadcast(id), cancellation);
         if (response.Kind == SequencerMessageKind.Acknowledgment)
         {
-            await connection.SendAsync(WireFormat.Encode(response.Id), cancellation);
+            await connection.SendAsync(WireFormat.EncodeId(response.Id), cancellation);
         }
     }
 }

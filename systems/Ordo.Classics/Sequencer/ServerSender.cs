@@ -25,7 +25,7 @@ internal sealed class ServerSender(IPEndPoint server, NodeEventLoop<SequencerMes
         ServerProgress.ResendTimeout + (5 * ServerProgress.ProbeTimeout);
 
     private readonly Channel<long> _queue = Channel.CreateBounded<long>(MaxQueuedIds);
-    private readonly Address _node = Address.ForNode(server.Port);
+    private readonly Address _serverAddress = Address.ForNode(server.Port);
 
     /// <summary>Whether an invalid response has been printed since the server's last acknowledgment.</summary>
     private bool _hasPrintedInvalidResponse;
@@ -47,14 +47,14 @@ internal sealed class ServerSender(IPEndPoint server, NodeEventLoop<SequencerMes
                     // The queued IDs would overtake the one that failed.
                 }
 
-                await loop.OnDisconnectedAsync(_node, stop);
+                await loop.OnDisconnectedAsync(_serverAddress, stop);
                 continue;
             }
 
             // Responses to consecutive IDs are reported in order. Any other ID is a retry, and must not wait.
             print($"Broadcasting to server {server.Port}");
             var predecessor = id == previousId + 1 ? previousResponse : Task.CompletedTask;
-            previousResponse = ReportResponseAsync(connection, id, predecessor, stop);
+            previousResponse = PostResponseToSequencerAsync(connection, id, predecessor, stop);
             previousId = id;
         }
     }
@@ -100,7 +100,7 @@ internal sealed class ServerSender(IPEndPoint server, NodeEventLoop<SequencerMes
             await connection.ConnectAsync(server, timeout.Token);
 
             // This is not canceled, because an original server crashes on a connection that carries no ID.
-            await connection.SendAsync(WireFormat.Encode(id), CancellationToken.None);
+            await connection.SendAsync(WireFormat.EncodeId(id), CancellationToken.None);
             return connection;
         }
         catch (Exception error) when (error is SocketException or OperationCanceledException)
@@ -110,7 +110,12 @@ internal sealed class ServerSender(IPEndPoint server, NodeEventLoop<SequencerMes
         }
     }
 
-    private async Task ReportResponseAsync(Socket connection, long id, Task predecessor, CancellationToken stop)
+    private async Task PostResponseToSequencerAsync(
+        Socket connection,
+        long id,
+        Task predecessor,
+        CancellationToken stop
+    )
     {
         using var timeout = CreateTimeout(stop);
         try
@@ -125,12 +130,12 @@ internal sealed class ServerSender(IPEndPoint server, NodeEventLoop<SequencerMes
             {
                 Volatile.Write(ref _hasPrintedInvalidResponse, false);
                 print($"{server.Port} Server is sending the id b'{Encoding.ASCII.GetString(response.Span).Trim()}'");
-                await loop.ReceiveAsync(_node, SequencerMessage.Acknowledgment(acknowledged), stop);
+                await loop.PostMessageAsync(_serverAddress, SequencerMessage.Acknowledgment(acknowledged), stop);
             }
             else
             {
                 PrintInvalidResponse(response.Span, id);
-                await loop.ReceiveAsync(_node, SequencerMessage.ClosedWithoutAck(id), stop);
+                await loop.PostMessageAsync(_serverAddress, SequencerMessage.ClosedWithoutAck(id), stop);
             }
         }
         catch (OperationCanceledException)
@@ -149,7 +154,7 @@ internal sealed class ServerSender(IPEndPoint server, NodeEventLoop<SequencerMes
         if (!response.IsEmpty && !Interlocked.Exchange(ref _hasPrintedInvalidResponse, true))
         {
             print(
-                $"Server {server.Port} responded with {WireFormat.Quote(response)} instead of b'{id}'. "
+                $"Server {server.Port} responded with {WireFormat.FormatForDisplay(response)} instead of b'{id}'. "
                     + "A server must respond with the ID that it received."
             );
         }

@@ -13,7 +13,7 @@ internal sealed class SocketListener : IDisposable
 
     private readonly Socket _socket;
     private readonly SemaphoreSlim _handlerSlots;
-    private readonly ConnectionTable.Group _connections;
+    private readonly ConnectionTable.ServerConnections _connections;
 
     /// <summary>Starts listening. Connections wait in the backlog until <see cref="RunAsync"/> is called.</summary>
     /// <param name="address">The address to listen on.</param>
@@ -22,7 +22,7 @@ internal sealed class SocketListener : IDisposable
     /// <exception cref="ListenException">The port is taken, or the address does not belong to this machine.</exception>
     public SocketListener(IPEndPoint address, int maxConnections, int maxHandlers)
     {
-        _connections = new ConnectionTable.Group(ConnectionTable.Shared, maxConnections);
+        _connections = new ConnectionTable.ServerConnections(ConnectionTable.Shared, maxConnections);
         _handlerSlots = new SemaphoreSlim(maxHandlers);
         _socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try

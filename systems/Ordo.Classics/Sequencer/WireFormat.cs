@@ -10,21 +10,21 @@ internal static class WireFormat
     public const int MaxMessageBytes = 1024;
 
     /// <summary>How much of a message appears in a console line.</summary>
-    private const int MaxQuotedBytes = 40;
+    private const int MaxDisplayedBytes = 40;
 
-    public static byte[] Encode(long id) => Encoding.ASCII.GetBytes(id.ToString(CultureInfo.InvariantCulture));
+    public static byte[] EncodeId(long id) => Encoding.ASCII.GetBytes(id.ToString(CultureInfo.InvariantCulture));
 
     /// <summary>Formats the start of a message for the console, like a Python bytes literal.</summary>
-    public static string Quote(ReadOnlySpan<byte> message)
+    public static string FormatForDisplay(ReadOnlySpan<byte> message)
     {
         var text = new StringBuilder();
-        foreach (var value in message[..Math.Min(message.Length, MaxQuotedBytes)])
+        foreach (var value in message[..Math.Min(message.Length, MaxDisplayedBytes)])
         {
             var isPlain = (char)value is >= ' ' and <= '~' and not ('\\' or '\'');
             text.Append(isPlain ? $"{(char)value}" : $"\\x{value:x2}");
         }
 
-        return message.Length > MaxQuotedBytes ? $"b'{text}'..." : $"b'{text}'";
+        return message.Length > MaxDisplayedBytes ? $"b'{text}'..." : $"b'{text}'";
     }
 
     /// <summary>Parses the ID that a sequencer sent. Surrounding whitespace is ignored.</summary>
@@ -46,7 +46,7 @@ internal static class WireFormat
         var remaining = response[Ascii.Trim(response)];
         for (var id = sentId; ; id++)
         {
-            var expected = Encode(id);
+            var expected = EncodeId(id);
             if (!remaining.StartsWith(expected))
             {
                 return null;

@@ -12,20 +12,20 @@ namespace Ordo.Olympics.Api;
 /// ends use <see cref="WebSocketMulticastLink"/>, so a call in the name of one of them is forged and is rejected.
 /// </remarks>
 internal sealed class ForeignFrontEndEndpoints(
-    IReplica<ReplicatedGroup> group,
+    IReplica<ReplicatedMulticastGroup> group,
     MulticastLoop multicast,
     ScoreService scoreService
 )
 {
     private const int MaxPid = 999;
 
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
 
     /// <summary>The latest time in a call that was accepted. Times never repeat across views.</summary>
-    private long _latestTime;
+    private long _latestLogicalTime;
 
     /// <summary>How long a foreign front end may hold up the multicast before it is removed from the group.</summary>
-    public static TimeSpan Timeout { get; } = TimeSpan.FromSeconds(10);
+    public static TimeSpan StallTimeout { get; } = TimeSpan.FromSeconds(10);
 
     public void MapEndpoints(Dictionary<(string, int), RpcHandler> methods)
     {
@@ -33,23 +33,23 @@ internal sealed class ForeignFrontEndEndpoints(
             JoinAsync(ParsePid(arguments[0]), PathArguments.ParseAddress(arguments[1]), secret: arguments[2]);
         methods[("multicastMsg", 3)] = arguments =>
             OnMessageAsync(
-                ParseTime(arguments[0]),
-                new LamportTimestamp(ParseTime(arguments[2]), ParsePid(arguments[1]))
+                ParseLogicalTime(arguments[0]),
+                new LamportTimestamp(ParseLogicalTime(arguments[2]), ParsePid(arguments[1]))
             );
         methods[("multicastAck", 4)] = arguments =>
             OnAckAsync(
-                ParseTime(arguments[0]),
-                new LamportTimestamp(ParseTime(arguments[2]), ParsePid(arguments[1])),
+                ParseLogicalTime(arguments[0]),
+                new LamportTimestamp(ParseLogicalTime(arguments[2]), ParsePid(arguments[1])),
                 PathArguments.ParseAddress(arguments[3])
             );
     }
 
     private static int ParsePid(string text) => (int)PathArguments.ParseInteger(text, MaxPid);
 
-    private static long ParseTime(string text) => PathArguments.ParseInteger(text, long.MaxValue);
+    private static long ParseLogicalTime(string text) => PathArguments.ParseInteger(text, long.MaxValue);
 
     /// <summary>Half of a view's times are accepted, so that no call can push the clocks into the next view.</summary>
-    private static void EnsureTimeInRange(ForeignMember member, long time)
+    private static void EnsureLogicalTimeInRange(ForeignMember member, long time)
     {
         var start = GroupMulticast.GetViewStartTime(member.View);
         var end = start + (GroupMulticast.TimesPerView / 2);
@@ -75,19 +75,19 @@ internal sealed class ForeignFrontEndEndpoints(
     private async ValueTask<JsonObject> OnMessageAsync(long clock, LamportTimestamp message)
     {
         var member = await FindMemberAsync($"{message.Sender}", foreign => foreign.Pid == message.Sender);
-        EnsureTimeInRange(member, clock);
-        EnsureTimeInRange(member, message.Time);
-        lock (_gate)
+        EnsureLogicalTimeInRange(member, clock);
+        EnsureLogicalTimeInRange(member, message.Time);
+        lock (_lock)
         {
             // Later requests may already have been delivered on the strength of this member's earlier calls.
-            if (message.Time <= _latestTime)
+            if (message.Time <= _latestLogicalTime)
             {
                 throw new RequestFailedException(
-                    $"Timestamp {message.Time} is not after {_latestTime}. Send calls one at a time, in order."
+                    $"Timestamp {message.Time} is not after {_latestLogicalTime}. Send calls one at a time, in order."
                 );
             }
 
-            Post(member, new GroupMessage.Request(message), message.Time);
+            PostToMulticastLoop(member, new GroupMessage.Request(message), message.Time);
         }
 
         return [];
@@ -96,24 +96,24 @@ internal sealed class ForeignFrontEndEndpoints(
     private async ValueTask<JsonObject> OnAckAsync(long clock, LamportTimestamp message, string address)
     {
         var member = await FindMemberAsync(address, foreign => foreign.Address == address);
-        EnsureTimeInRange(member, clock);
-        EnsureTimeInRange(member, message.Time);
-        lock (_gate)
+        EnsureLogicalTimeInRange(member, clock);
+        EnsureLogicalTimeInRange(member, message.Time);
+        lock (_lock)
         {
-            Post(member, new GroupMessage.Ack(clock, new GroupMessage.Request(message)), message.Time);
+            PostToMulticastLoop(member, new GroupMessage.Ack(clock, new GroupMessage.Request(message)), message.Time);
         }
 
         return [];
     }
 
-    private void Post(ForeignMember member, GroupMessage message, long time)
+    private void PostToMulticastLoop(ForeignMember member, GroupMessage message, long time)
     {
-        if (!multicast.TryPost(member.Incarnation, new MulticastFrame(member.View, message)))
+        if (!multicast.TryPostFrame(member.Incarnation, new MulticastFrame(member.View, message)))
         {
             throw new RequestFailedException("Too many multicast messages are waiting. Repeat the call.");
         }
 
-        _latestTime = Math.Max(_latestTime, time);
+        _latestLogicalTime = Math.Max(_latestLogicalTime, time);
     }
 
     private async ValueTask<ForeignMember> FindMemberAsync(string name, Func<ForeignMember, bool> isCaller)

@@ -10,7 +10,7 @@ internal sealed class HttpMulticastLink : IMulticastLink
 {
     private const int MaxQueuedCalls = 100_000;
 
-    private readonly Channel<string> _calls = Channel.CreateBounded<string>(MaxQueuedCalls);
+    private readonly Channel<string> _queuedCalls = Channel.CreateBounded<string>(MaxQueuedCalls);
     private readonly CancellationTokenSource _stop;
     private readonly long _view;
     private readonly string _self;
@@ -30,9 +30,9 @@ internal sealed class HttpMulticastLink : IMulticastLink
 
     public void Send(IReadOnlyList<MulticastFrame> frames)
     {
-        foreach (var call in frames.Where(frame => frame.View == _view).SelectMany(frame => ToCalls(frame.Message)))
+        foreach (var call in frames.Where(frame => frame.View == _view).SelectMany(frame => ToHttpCalls(frame.Message)))
         {
-            if (_isBroken || !_calls.Writer.TryWrite(call))
+            if (_isBroken || !_queuedCalls.Writer.TryWrite(call))
             {
                 _isBroken = true;
                 return;
@@ -47,7 +47,7 @@ internal sealed class HttpMulticastLink : IMulticastLink
     }
 
     /// <summary>The source's protocol has no batches, and a sender acknowledges its own messages.</summary>
-    private IEnumerable<string> ToCalls(GroupMessage message)
+    private IEnumerable<string> ToHttpCalls(GroupMessage message)
     {
         if (message is GroupMessage.Request request)
         {
@@ -71,10 +71,10 @@ internal sealed class HttpMulticastLink : IMulticastLink
 
     private async Task RunAsync(string address, CancellationToken stop)
     {
-        using var peerClient = new PeerClient(ForeignFrontEndEndpoints.Timeout.TotalSeconds);
+        using var peerClient = new PeerClient(ForeignFrontEndEndpoints.StallTimeout.TotalSeconds);
         try
         {
-            await foreach (var call in _calls.Reader.ReadAllAsync(stop))
+            await foreach (var call in _queuedCalls.Reader.ReadAllAsync(stop))
             {
                 if (!await peerClient.TrySendAsync(address, call, stop))
                 {

@@ -14,7 +14,7 @@ namespace Ordo.Olympics.Api;
 internal sealed class MulticastLoop(
     int frontEndId,
     string address,
-    IReplica<ReplicatedGroup> group,
+    IReplica<ReplicatedMulticastGroup> group,
     bool usesClusterLog = false
 )
 {
@@ -22,13 +22,13 @@ internal sealed class MulticastLoop(
     private const int MaxRequestsPerStep = 10_000;
 
     /// <summary>While this many requests are held back, new ones are only counted. They are multicast later.</summary>
-    private const int MaxHeldBack = 1_000_000;
+    private const int MaxHeldBackRequests = 1_000_000;
 
     /// <summary>No response waits for the order, so requests are multicast and acknowledged in batches.</summary>
     private static readonly TimeSpan StepInterval = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Each report to the cluster's log costs a disk write on every member.</summary>
-    private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RequestLogInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly Channel<(long From, List<MulticastFrame> Frames)> _inbox = Channel.CreateBounded<(
         long,
@@ -38,12 +38,12 @@ internal sealed class MulticastLoop(
     /// <summary>The links to the other front ends, by their runs.</summary>
     private readonly Dictionary<long, IMulticastLink> _links = [];
 
-    private int _unsentRequests;
-    private int _unreportedRequests;
-    private GroupChange.DrawWinner? _pendingDraw;
+    private int _unsentRequestCount;
+    private int _unloggedRequestCount;
+    private GroupChange.DrawWinner? _pendingRaffleDraw;
 
     /// <summary>The head of the hold-back queue, and the <see cref="Stopwatch"/> time at which it got there.</summary>
-    private (LamportTimestamp? Request, long Since) _head;
+    private (LamportTimestamp? Request, long Since) _holdBackQueueHead;
 
     public bool UsesClusterLog => usesClusterLog;
 
@@ -55,7 +55,7 @@ internal sealed class MulticastLoop(
         group.Read(state => (state.LogRaffle, state.Winners.ToList()));
 
     /// <summary>The addresses of Ordo's live front ends. One is removed as soon as its connection breaks.</summary>
-    public IReadOnlyList<string> FrontEnds =>
+    public IReadOnlyList<string> FrontEndAddresses =>
         group.Read(state =>
             state
                 .LiveMembers.Where(member => member.Value != state.ForeignMember?.Incarnation)
@@ -67,15 +67,15 @@ internal sealed class MulticastLoop(
     /// <summary>Adds a client request to the total order. The client does not wait for its delivery.</summary>
     public void AddRequest()
     {
-        Interlocked.Increment(ref _unsentRequests);
-        Interlocked.Increment(ref _unreportedRequests);
+        Interlocked.Increment(ref _unsentRequestCount);
+        Interlocked.Increment(ref _unloggedRequestCount);
     }
 
     /// <summary>Queues a message from another front end. Returns false if the queue is full.</summary>
-    public bool TryPost(long incarnation, MulticastFrame frame) => _inbox.Writer.TryWrite((incarnation, [frame]));
+    public bool TryPostFrame(long incarnation, MulticastFrame frame) => _inbox.Writer.TryWrite((incarnation, [frame]));
 
     /// <summary>Returns the raffle entry that a number in [0, 1) selects, or null if there are no entries.</summary>
-    public string? ChooseWinner(double fraction)
+    public string? ChooseRaffleWinner(double fraction)
     {
         var (multicast, log) = (Raffle?.Entries ?? [], ClusterLogRaffle.Raffle.Entries);
         var entries = usesClusterLog ? log : multicast;
@@ -85,14 +85,14 @@ internal sealed class MulticastLoop(
         }
 
         var winner = $"{entries[(int)(fraction * entries.Count)]}";
-        _pendingDraw = new GroupChange.DrawWinner(multicast.LastOrDefault(), log.LastOrDefault(), winner);
+        _pendingRaffleDraw = new GroupChange.DrawWinner(multicast.LastOrDefault(), log.LastOrDefault(), winner);
         return winner;
     }
 
     /// <summary>Removes the entries of this front end's last draw, on every front end.</summary>
-    public async Task CommitDrawAsync()
+    public async Task CommitRaffleDrawAsync()
     {
-        if (Interlocked.Exchange(ref _pendingDraw, null) is { } draw)
+        if (Interlocked.Exchange(ref _pendingRaffleDraw, null) is { } draw)
         {
             await group.SubmitAsync(draw);
         }
@@ -122,12 +122,12 @@ internal sealed class MulticastLoop(
 
     /// <summary>Reports the number of new requests to the cluster's log, which gives them a second order.</summary>
     /// <exception cref="OrdoException">The cluster is unavailable.</exception>
-    public async Task ReportRequestsAsync(CancellationToken stop)
+    public async Task LogRequestCountsAsync(CancellationToken stop)
     {
-        using var timer = new PeriodicTimer(ReportInterval);
+        using var timer = new PeriodicTimer(RequestLogInterval);
         while (await timer.WaitForNextTickAsync(stop))
         {
-            if (Interlocked.Exchange(ref _unreportedRequests, 0) is > 0 and var requests)
+            if (Interlocked.Exchange(ref _unloggedRequestCount, 0) is > 0 and var requests)
             {
                 try
                 {
@@ -135,7 +135,7 @@ internal sealed class MulticastLoop(
                 }
                 catch (OrdoException failure) when (failure is OrdoUnavailableException or OrdoRejectedException)
                 {
-                    Interlocked.Add(ref _unreportedRequests, requests);
+                    Interlocked.Add(ref _unloggedRequestCount, requests);
                     throw;
                 }
             }
@@ -159,7 +159,7 @@ internal sealed class MulticastLoop(
     private async Task RunAsync(long incarnation, CancellationToken stop)
     {
         var multicast = new GroupMulticast(frontEndId, incarnation);
-        if (!await TrySubmitAsync(new GroupChange.Join(frontEndId, incarnation, address), stop))
+        if (!await TrySubmitGroupChangeAsync(new GroupChange.Join(frontEndId, incarnation, address), stop))
         {
             return;
         }
@@ -186,12 +186,12 @@ internal sealed class MulticastLoop(
             Step(multicast);
             if (multicast.PendingChange is { } change)
             {
-                await TrySubmitAsync(change, stop);
+                await TrySubmitGroupChangeAsync(change, stop);
             }
 
             foreach (var failed in FindFailedIncarnations(multicast, foreign))
             {
-                await TrySubmitAsync(new GroupChange.Leave(failed), stop);
+                await TrySubmitGroupChangeAsync(new GroupChange.Leave(failed), stop);
             }
         }
     }
@@ -206,10 +206,14 @@ internal sealed class MulticastLoop(
             }
         }
 
-        var requests = Math.Min(Volatile.Read(ref _unsentRequests), MaxRequestsPerStep);
-        if (requests > 0 && multicast.HeldBackCount < MaxHeldBack && multicast.Submit(requests) is not null)
+        var requests = Math.Min(Volatile.Read(ref _unsentRequestCount), MaxRequestsPerStep);
+        if (
+            requests > 0
+            && multicast.HeldBackCount < MaxHeldBackRequests
+            && multicast.MulticastRequests(requests) is not null
+        )
         {
-            Interlocked.Add(ref _unsentRequests, -requests);
+            Interlocked.Add(ref _unsentRequestCount, -requests);
         }
 
         if (multicast.Outbox.Count > 0)
@@ -235,11 +239,11 @@ internal sealed class MulticastLoop(
     {
         var failed = _links.Where(link => link.Value.IsBroken).Select(link => link.Key).ToList();
         var head = multicast.FirstHeldBack;
-        if (foreign is null || head is null || head != _head.Request)
+        if (foreign is null || head is null || head != _holdBackQueueHead.Request)
         {
-            _head = (head, Stopwatch.GetTimestamp());
+            _holdBackQueueHead = (head, Stopwatch.GetTimestamp());
         }
-        else if (Stopwatch.GetElapsedTime(_head.Since) > ForeignFrontEndEndpoints.Timeout)
+        else if (Stopwatch.GetElapsedTime(_holdBackQueueHead.Since) > ForeignFrontEndEndpoints.StallTimeout)
         {
             failed.Add(foreign.Incarnation);
         }
@@ -290,7 +294,7 @@ internal sealed class MulticastLoop(
     }
 
     /// <summary>Submits a change of the group. Returns false without a quorum, and the caller retries later.</summary>
-    private async Task<bool> TrySubmitAsync(GroupChange change, CancellationToken stop)
+    private async Task<bool> TrySubmitGroupChangeAsync(GroupChange change, CancellationToken stop)
     {
         try
         {

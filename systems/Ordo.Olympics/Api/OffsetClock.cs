@@ -10,9 +10,9 @@ internal sealed class OffsetClock(TimeProvider time, double offset)
     /// <summary>Keeps timestamps and clock messages valid after an absurd <c>setClock</c> call.</summary>
     private const double MaxOffset = 1_000_000;
 
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
     private double _offset = offset;
-    private double _reportedDifference;
+    private double _lastDifferenceToLeader;
 
     /// <summary>The current offset, in seconds.</summary>
     public double Offset => Volatile.Read(ref _offset);
@@ -28,12 +28,12 @@ internal sealed class OffsetClock(TimeProvider time, double offset)
     }
 
     /// <summary>Returns the difference to the leader's clock, and remembers it for <see cref="Adjust"/>.</summary>
-    public double ReportDifference(double leaderOffset)
+    public double MeasureDifferenceToLeader(double leaderOffset)
     {
-        lock (_gate)
+        lock (_lock)
         {
-            _reportedDifference = _offset - leaderOffset;
-            return _reportedDifference;
+            _lastDifferenceToLeader = _offset - leaderOffset;
+            return _lastDifferenceToLeader;
         }
     }
 
@@ -45,15 +45,15 @@ internal sealed class OffsetClock(TimeProvider time, double offset)
     /// <returns>The new offset.</returns>
     public double Adjust(double average, double? leaderOffset = null)
     {
-        lock (_gate)
+        lock (_lock)
         {
-            var difference = _offset - leaderOffset ?? _reportedDifference;
+            var difference = _offset - leaderOffset ?? _lastDifferenceToLeader;
             _offset = Math.Clamp(
                 BerkeleyClocks.ComputeAdjustedOffset(_offset, difference, average),
                 -MaxOffset,
                 MaxOffset
             );
-            _reportedDifference = average;
+            _lastDifferenceToLeader = average;
             return _offset;
         }
     }

@@ -12,10 +12,10 @@ internal sealed class OlympicsClient(string dispatcher, TextWriter output) : IAs
     private static readonly TimeSpan RebalanceInterval = TimeSpan.FromSeconds(5);
 
     private readonly PeerClient _peerClient = new();
-    private readonly SemaphoreSlim _gate = new(1);
-    private string? _server;
+    private readonly SemaphoreSlim _lock = new(1);
+    private string? _frontEndAddress;
     private string? _lastPrintedLine;
-    private long _assignedAt;
+    private long _frontEndAssignedAt;
 
     /// <summary>Asks a front-end.</summary>
     /// <param name="isIdempotent">Whether it does no harm to ask twice, when an answer is lost.</param>
@@ -31,7 +31,7 @@ internal sealed class OlympicsClient(string dispatcher, TextWriter output) : IAs
                 );
             }
 
-            if (await GetServerAsync(stop) is not { } server)
+            if (await GetFrontEndAsync(stop) is not { } server)
             {
                 await Task.Delay(RetryDelay, stop);
             }
@@ -44,7 +44,7 @@ internal sealed class OlympicsClient(string dispatcher, TextWriter output) : IAs
             }
             else
             {
-                Interlocked.CompareExchange(ref _server, null, server);
+                Interlocked.CompareExchange(ref _frontEndAddress, null, server);
                 if (!isIdempotent)
                 {
                     return null;
@@ -56,25 +56,25 @@ internal sealed class OlympicsClient(string dispatcher, TextWriter output) : IAs
     /// <summary>Gives the server back.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (_server is { } server)
+        if (_frontEndAddress is { } server)
         {
             await _peerClient.CallAsync(dispatcher, $"releaseServer/{server}");
         }
 
         _peerClient.Dispose();
-        _gate.Dispose();
+        _lock.Dispose();
     }
 
     /// <summary>
     /// The front-end to ask; now and then another one, so that a server that comes back has clients again.
     /// </summary>
-    private async Task<string?> GetServerAsync(CancellationToken stop)
+    private async Task<string?> GetFrontEndAsync(CancellationToken stop)
     {
-        await _gate.WaitAsync(stop);
+        await _lock.WaitAsync(stop);
         try
         {
-            var previous = _server;
-            if (previous is not null && Stopwatch.GetElapsedTime(_assignedAt) < RebalanceInterval)
+            var previous = _frontEndAddress;
+            if (previous is not null && Stopwatch.GetElapsedTime(_frontEndAssignedAt) < RebalanceInterval)
             {
                 return previous;
             }
@@ -84,16 +84,19 @@ internal sealed class OlympicsClient(string dispatcher, TextWriter output) : IAs
                     ? PrintIfChangedAsync("Getting server")
                     : _peerClient.CallAsync(dispatcher, $"releaseServer/{previous}", stop)
             );
-            _assignedAt = Stopwatch.GetTimestamp();
-            _server = (string?)(await _peerClient.CallAsync(dispatcher, "getServer", stop))?["server"] ?? previous;
+            _frontEndAssignedAt = Stopwatch.GetTimestamp();
+            _frontEndAddress = (string?)(await _peerClient.CallAsync(dispatcher, "getServer", stop))?["server"]
+                ?? previous;
             await (
-                _server == previous ? Task.CompletedTask : PrintIfChangedAsync($"Server Address obtained {_server}")
+                _frontEndAddress == previous
+                    ? Task.CompletedTask
+                    : PrintIfChangedAsync($"Server Address obtained {_frontEndAddress}")
             );
-            return _server;
+            return _frontEndAddress;
         }
         finally
         {
-            _gate.Release();
+            _lock.Release();
         }
     }
 

@@ -18,14 +18,20 @@ internal sealed class PushNotifier(
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
-    private readonly Dictionary<(string Client, string Event), (long LastPushed, Task PushTask)> _clients = [];
+    private readonly Dictionary<(string Client, string Event), (long LastPushed, Task PushTask)> _subscribers = [];
 
     /// <summary>Tells a client of the scores from now on.</summary>
     /// <exception cref="RequestFailedException">There are too many.</exception>
     public async Task SubscribeAsync(string client, string eventName)
     {
-        var subscription = new PushSubscription(registry.SelfAddress, (await store.ReadBoardAsync()).LastUpdateNumber);
-        if (await registry.SubmitAsync(new RegistryChange.SetSubscription(client, eventName, subscription)) is null)
+        var subscription = new PushSubscription(
+            registry.SelfAddress,
+            (await store.ReadScoreboardAsync()).LastUpdateNumber
+        );
+        if (
+            await registry.SubmitChangeAsync(new RegistryChange.SetSubscription(client, eventName, subscription))
+            is null
+        )
         {
             throw new RequestFailedException($"Too many clients listen to {eventName}");
         }
@@ -67,13 +73,13 @@ internal sealed class PushNotifier(
                 )
                 .ToDictionary(client => (client.Key, client.Event), client => client.Subscription)
         );
-        _clients.Keys.Except(assigned.Keys).ToList().ForEach(key => _clients.Remove(key));
+        _subscribers.Keys.Except(assigned.Keys).ToList().ForEach(key => _subscribers.Remove(key));
         if (assigned.Count == 0)
         {
             return;
         }
 
-        var board = await store.ReadBoardAsync();
+        var board = await store.ReadScoreboardAsync();
         var (updateCount, latest) = (board.LastUpdateNumber, board.RecentUpdates);
         var skippedCount = updateCount - latest.Count;
         foreach (var ((client, eventName), subscription) in assigned)
@@ -86,14 +92,17 @@ internal sealed class PushNotifier(
                         subscription.SinceUpdate,
                         skippedCount + latest.FindLastIndex(change => change.Row == eventName)
                     );
-            var (lastPushed, pushTask) = _clients.GetValueOrDefault((client, eventName), (since, Task.CompletedTask));
+            var (lastPushed, pushTask) = _subscribers.GetValueOrDefault(
+                (client, eventName),
+                (since, Task.CompletedTask)
+            );
             if (pushTask.IsCompleted)
             {
                 var updates = latest
                     .Skip((int)Math.Clamp(lastPushed - skippedCount, 0, latest.Count))
                     .Where(change => change.Row == eventName)
                     .ToList();
-                _clients[(client, eventName)] = (
+                _subscribers[(client, eventName)] = (
                     updateCount,
                     updates.Count == 0 ? pushTask : PushUpdatesAsync(client, eventName, updates, stop)
                 );
@@ -122,7 +131,7 @@ internal sealed class PushNotifier(
             {
                 if (++attempts == MaxAttempts)
                 {
-                    await registry.SubmitAsync(
+                    await registry.SubmitChangeAsync(
                         new RegistryChange.SetSubscription(client, eventName, Subscription: null)
                     );
                     return;

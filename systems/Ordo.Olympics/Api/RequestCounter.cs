@@ -8,7 +8,7 @@ internal sealed class RequestCounter
     public int InProgress => Volatile.Read(ref _inProgress);
 
     /// <summary>Returns a method that is counted while it runs.</summary>
-    public RpcHandler Track(RpcHandler method) =>
+    public RpcHandler WrapHandler(RpcHandler method) =>
         async arguments =>
         {
             Interlocked.Increment(ref _inProgress);

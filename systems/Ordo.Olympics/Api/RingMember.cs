@@ -9,29 +9,29 @@ namespace Ordo.Olympics.Api;
 /// <param name="load">Returns the server's current load. The server with the lowest load becomes the leader.</param>
 internal sealed class RingMember(
     ServerRegistry registry,
-    RingSettings settings,
+    ElectionAndClockSettings settings,
     Func<int> load,
     OffsetClock clock,
     PeerClient peerClient,
     Action<string> print
 )
 {
-    private const int MaxQueuedElections = 16;
+    private const int MaxQueuedElectionMessages = 16;
     private const int MaxCandidates = 64;
-    private const double MaxSeconds = 1e9;
+    private const double MaxClockArgumentSeconds = 1e9;
 
     /// <summary>Smaller clock corrections, in seconds, are rounding errors and are not printed.</summary>
-    private const double MinPrintedCorrection = 0.001;
+    private const double MinPrintedClockCorrection = 0.001;
 
-    private readonly Channel<IReadOnlyList<ElectionCandidate>> _elections = Channel.CreateBounded<
+    private readonly Channel<IReadOnlyList<ElectionCandidate>> _electionMessageQueue = Channel.CreateBounded<
         IReadOnlyList<ElectionCandidate>
-    >(new BoundedChannelOptions(MaxQueuedElections) { FullMode = BoundedChannelFullMode.DropOldest });
+    >(new BoundedChannelOptions(MaxQueuedElectionMessages) { FullMode = BoundedChannelFullMode.DropOldest });
 
     /// <summary>The leader that the last coordinator message to this process named.</summary>
     private string? _coordinator;
 
     /// <summary>Whether a caller of <c>newElection</c> awaits a result. Periodic elections print none.</summary>
-    private bool _isResultRequested;
+    private bool _isElectionResultRequested;
 
     /// <summary>The registry has the last word, because a coordinator message can be lost.</summary>
     private bool IsLeader =>
@@ -45,20 +45,25 @@ internal sealed class RingMember(
         methods[("newElection", 0)] = async _ =>
         {
             // If the lock is taken, the caller may be its holder: the source's servers take it before they call this.
-            await registry.SubmitAsync(new RegistryChange.AcquireElectionLock());
+            await registry.SubmitChangeAsync(new RegistryChange.AcquireElectionLock());
             print($"Election requested at {registry.SelfAddress}");
-            Volatile.Write(ref _isResultRequested, true);
-            _elections.Writer.TryWrite([]);
+            Volatile.Write(ref _isElectionResultRequested, true);
+            _electionMessageQueue.Writer.TryWrite([]);
             return [];
         };
         methods[("passElection", RpcRouter.AnyArgumentCount)] = arguments =>
         {
-            _elections.Writer.TryWrite(ParseCandidates(arguments));
+            _electionMessageQueue.Writer.TryWrite(ParseCandidates(arguments));
             return new([]);
         };
         methods[("coordinatorMessage", 1)] = arguments => OnCoordinatorAsync(arguments[0]);
         methods[("getClock", 1)] = arguments =>
-            new(new JsonObject { ["clock"] = FormatSeconds(clock.ReportDifference(ParseSeconds(arguments[0]))) });
+            new(
+                new JsonObject
+                {
+                    ["clock"] = FormatSeconds(clock.MeasureDifferenceToLeader(ParseSeconds(arguments[0]))),
+                }
+            );
         methods[("setClock", 1)] = arguments =>
         {
             SetClock(ParseSeconds(arguments[0]), leaderOffset: null);
@@ -72,22 +77,22 @@ internal sealed class RingMember(
     }
 
     /// <summary>Starts an election in every period in which this server gets the election lock.</summary>
-    public async Task StartElectionsAsync(CancellationToken stop)
+    public async Task RunPeriodicElectionsAsync(CancellationToken stop)
     {
         using var timer = new PeriodicTimer(settings.ElectionPeriod);
         while (await timer.WaitForNextTickAsync(stop))
         {
-            if (await registry.SubmitAsync(new RegistryChange.AcquireElectionLock()) is not null)
+            if (await registry.SubmitChangeAsync(new RegistryChange.AcquireElectionLock()) is not null)
             {
-                _elections.Writer.TryWrite([]);
+                _electionMessageQueue.Writer.TryWrite([]);
             }
         }
     }
 
     /// <summary>Passes each election message on, or announces the leader if it has completed the ring.</summary>
-    public async Task PassElectionsAsync(CancellationToken stop)
+    public async Task ForwardElectionMessagesAsync(CancellationToken stop)
     {
-        await foreach (var message in _elections.Reader.ReadAllAsync(stop))
+        await foreach (var message in _electionMessageQueue.Reader.ReadAllAsync(stop))
         {
             var (next, leader) = RingElection.Receive(message, new ElectionCandidate(registry.SelfAddress, load()));
             if (leader is null)
@@ -98,35 +103,36 @@ internal sealed class RingMember(
 
             var election = registry.Read(state => state.ElectionCount);
             await Task.WhenAll(
-                registry.Ring.Select(server =>
+                registry.RingMembers.Select(server =>
                     peerClient.CallAsync(server.Address, $"coordinatorMessage/{leader.Id}", stop)
                 )
             );
-            if (message[0].Id == registry.SelfAddress && Interlocked.Exchange(ref _isResultRequested, false))
+            if (message[0].Id == registry.SelfAddress && Interlocked.Exchange(ref _isElectionResultRequested, false))
             {
                 print($"Election started by {registry.SelfAddress} chose {leader.Id} with load {leader.Load}");
             }
 
-            await registry.SubmitAsync(new RegistryChange.ReleaseElectionLock(election));
+            await registry.SubmitChangeAsync(new RegistryChange.ReleaseElectionLock(election));
         }
     }
 
     /// <summary>Runs a round of the Berkeley algorithm in every period in which this server is the leader.</summary>
     public async Task SynchronizeClocksAsync(CancellationToken stop)
     {
-        using var timer = new PeriodicTimer(settings.SyncPeriod);
+        using var timer = new PeriodicTimer(settings.ClockSyncPeriod);
         while (await timer.WaitForNextTickAsync(stop))
         {
             if (IsLeader)
             {
-                await RunClockRoundAsync(stop);
+                await RunClockSyncRoundAsync(stop);
             }
         }
     }
 
     private static string FormatSeconds(double seconds) => seconds.ToString("0.######", CultureInfo.InvariantCulture);
 
-    private static double ParseSeconds(string text) => PathArguments.ParseDouble(text, -MaxSeconds, MaxSeconds);
+    private static double ParseSeconds(string text) =>
+        PathArguments.ParseDouble(text, -MaxClockArgumentSeconds, MaxClockArgumentSeconds);
 
     /// <summary>Parses the addresses of the candidates, which are followed by their loads.</summary>
     private static List<ElectionCandidate> ParseCandidates(string[] arguments)
@@ -145,7 +151,7 @@ internal sealed class RingMember(
     private async ValueTask<JsonObject> OnCoordinatorAsync(string leader)
     {
         var isKnown = registry.Read(state => state.Leader) == leader;
-        if (!isKnown && await registry.SubmitAsync(new RegistryChange.SetLeader(leader)) is null)
+        if (!isKnown && await registry.SubmitChangeAsync(new RegistryChange.SetLeader(leader)) is null)
         {
             throw new RequestFailedException($"No server with address {leader} found");
         }
@@ -163,7 +169,7 @@ internal sealed class RingMember(
     {
         var ids = string.Join('/', message.Select(candidate => candidate.Id));
         var loads = string.Join('/', message.Select(candidate => candidate.Load));
-        var ring = registry.Ring.Select(server => server.Address).ToList();
+        var ring = registry.RingMembers.Select(server => server.Address).ToList();
         foreach (var successor in RingElection.GetSuccessors(registry.SelfAddress, ring))
         {
             if (await peerClient.CallAsync(successor, $"passElection/{ids}/{loads}", stop) is not null)
@@ -173,25 +179,27 @@ internal sealed class RingMember(
         }
     }
 
-    private async Task RunClockRoundAsync(CancellationToken stop)
+    private async Task RunClockSyncRoundAsync(CancellationToken stop)
     {
         var offset = clock.Offset;
         var others = registry
-            .Ring.Select(server => server.Address)
+            .RingMembers.Select(server => server.Address)
             .Where(address => address != registry.SelfAddress)
             .ToList();
-        var responses = await Task.WhenAll(others.Select(address => GetDifferenceAsync(address, offset, stop)));
+        var responses = await Task.WhenAll(others.Select(address => GetClockDifferenceAsync(address, offset, stop)));
         var reachable = others.Where((_, index) => responses[index] is not null).ToList();
         List<double> differences = [0, .. responses.OfType<double>()];
 
-        var average = BerkeleyClocks.ComputeAverage(differences, settings.MaxSpread);
+        var average = BerkeleyClocks.ComputeAverage(differences, settings.MaxClockSpread);
         var request = $"setClock/{FormatSeconds(average)}/{FormatSeconds(offset)}";
         var confirmations = await Task.WhenAll(
             reachable.Select(address => peerClient.CallAsync(address, request, stop))
         );
         SetClock(average, offset);
 
-        var anyClockMoved = differences.Exists(difference => Math.Abs(average - difference) > MinPrintedCorrection);
+        var anyClockMoved = differences.Exists(difference =>
+            Math.Abs(average - difference) > MinPrintedClockCorrection
+        );
         if (anyClockMoved && confirmations.Count(PeerClient.IsSuccess) == others.Count)
         {
             print($"All slaves changed with offset {FormatSeconds(average)}");
@@ -199,18 +207,18 @@ internal sealed class RingMember(
     }
 
     /// <summary>Returns another server's clock minus this one's, or null if it gives no valid response.</summary>
-    private async Task<double?> GetDifferenceAsync(string server, double offset, CancellationToken stop)
+    private async Task<double?> GetClockDifferenceAsync(string server, double offset, CancellationToken stop)
     {
         var response = await peerClient.CallAsync(server, $"getClock/{FormatSeconds(offset)}", stop);
         var isNumber = double.TryParse($"{response?["clock"]}", CultureInfo.InvariantCulture, out var difference);
-        return isNumber && Math.Abs(difference) < MaxSeconds ? difference : null;
+        return isNumber && Math.Abs(difference) < MaxClockArgumentSeconds ? difference : null;
     }
 
     private void SetClock(double average, double? leaderOffset)
     {
         var before = clock.Offset;
         var after = clock.Adjust(average, leaderOffset);
-        if (Math.Abs(after - before) > MinPrintedCorrection)
+        if (Math.Abs(after - before) > MinPrintedClockCorrection)
         {
             print($"Setting new time offset of {registry.SelfAddress} = {FormatSeconds(after)}");
         }

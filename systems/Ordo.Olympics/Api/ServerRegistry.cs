@@ -4,7 +4,7 @@ using Ordo.Olympics.Core;
 namespace Ordo.Olympics.Api;
 
 /// <summary>A server's way to the list of all: it says every second that it is there, and hears who is.</summary>
-internal sealed class ServerRegistry(IReplica<ReplicatedRegistry> replica, ServerEntry self)
+internal sealed class ServerRegistry(IReplica<ReplicatedServerRegistry> replica, ServerEntry self)
 {
     private const int StaleAfterMs = 3000;
 
@@ -13,9 +13,9 @@ internal sealed class ServerRegistry(IReplica<ReplicatedRegistry> replica, Serve
     public string SelfAddress => self.Address;
 
     /// <summary>All that elect a leader, in the order of their ring.</summary>
-    public IReadOnlyList<ServerEntry> Ring => Read(state => state.Ring.ToList());
+    public IReadOnlyList<ServerEntry> RingMembers => Read(state => state.Ring.ToList());
 
-    public IReadOnlyList<ServerEntry> FrontEnds => [.. Ring.Where(server => server.Tier == ServerTier.FrontEnd)];
+    public IReadOnlyList<ServerEntry> FrontEnds => [.. RingMembers.Where(server => server.Tier == ServerTier.FrontEnd)];
 
     /// <summary>Whether the cluster has answered in the last seconds.</summary>
     public bool IsCurrent => Environment.TickCount64 - Volatile.Read(ref _lastHeartbeatMs) < StaleAfterMs;
@@ -24,7 +24,7 @@ internal sealed class ServerRegistry(IReplica<ReplicatedRegistry> replica, Serve
 
     /// <inheritdoc cref="RegistryState.Apply"/>
     /// <exception cref="OrdoException">The cluster does not answer in time.</exception>
-    public Task<string?> SubmitAsync(RegistryChange change) => replica.SubmitAsync(change);
+    public Task<string?> SubmitChangeAsync(RegistryChange change) => replica.SubmitAsync(change);
 
     /// <summary>Takes part until told to stop.</summary>
     /// <param name="offset">How far the clock is from the system's now.</param>
@@ -35,11 +35,11 @@ internal sealed class ServerRegistry(IReplica<ReplicatedRegistry> replica, Serve
         using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
         do
         {
-            await SubmitAsync(new RegistryChange.Heartbeat(self with { ClockOffset = offset() }));
+            await SubmitChangeAsync(new RegistryChange.Heartbeat(self with { ClockOffset = offset() }));
             Volatile.Write(ref _lastHeartbeatMs, Environment.TickCount64);
             foreach (var change in Read(detector.Tick))
             {
-                await SubmitAsync(change);
+                await SubmitChangeAsync(change);
             }
         } while (await timer.WaitForNextTickAsync(stop));
     }

@@ -35,11 +35,11 @@ internal static class TierEndpoints
             [("signIn", 1)] = arguments => ToEmptyResponseAsync(scoreService.AuthenticateAsync(arguments[0]).AsTask()),
             [("registerClient", 0)] = _ =>
                 ToEmptyResponseAsync(
-                    registry.SubmitAsync(new RegistryChange.AdjustClientCount(registry.SelfAddress, 1))
+                    registry.SubmitChangeAsync(new RegistryChange.AdjustClientCount(registry.SelfAddress, 1))
                 ),
             [("unregisterClient", 0)] = _ =>
                 ToEmptyResponseAsync(
-                    registry.SubmitAsync(new RegistryChange.AdjustClientCount(registry.SelfAddress, -1))
+                    registry.SubmitChangeAsync(new RegistryChange.AdjustClientCount(registry.SelfAddress, -1))
                 ),
             [("registerClient", 2)] = arguments =>
                 ToEmptyResponseAsync(
@@ -50,7 +50,7 @@ internal static class TierEndpoints
                 ),
             [("unregisterClient", 2)] = arguments =>
                 ToEmptyResponseAsync(
-                    registry.SubmitAsync(
+                    registry.SubmitChangeAsync(
                         new RegistryChange.SetSubscription(
                             PathArguments.ParseAddress(arguments[0]),
                             ScoreService.EnsureValidEvent(arguments[1]),
@@ -63,11 +63,11 @@ internal static class TierEndpoints
                 new(
                     new JsonObject
                     {
-                        ["winner"] = multicast.ChooseWinner(PathArguments.ParseDouble(arguments[0], 0, 1))
+                        ["winner"] = multicast.ChooseRaffleWinner(PathArguments.ParseDouble(arguments[0], 0, 1))
                             ?? "No Winner Yet",
                     }
                 ),
-            [("clearReqQueue", 0)] = _ => ToEmptyResponseAsync(multicast.CommitDrawAsync()),
+            [("clearReqQueue", 0)] = _ => ToEmptyResponseAsync(multicast.CommitRaffleDrawAsync()),
         };
 
     /// <summary>The database.</summary>
@@ -76,7 +76,7 @@ internal static class TierEndpoints
         {
             [("query_medal_tally_by_team", 1)] = arguments => scoreService.GetMedalTallyAsync(arguments[0]),
             [("query_score_by_game", 1)] = arguments => scoreService.GetScoreAsync(arguments[0]),
-            [("query_board", 0)] = _ => scoreService.GetBoardAsync(),
+            [("query_board", 0)] = _ => scoreService.GetScoreboardAsync(),
             [("increment_medal_tally", 4)] = arguments =>
                 scoreService.AddMedalAsync(arguments[0], arguments[1], arguments[2], ParseTime(arguments[3])),
             [("update_score_by_game", 5)] = arguments =>
@@ -102,22 +102,22 @@ internal static class TierEndpoints
                 ["server"] = await AssignFrontEndAsync(registry, isReachable),
             },
             [("releaseServer", 1)] = async arguments =>
-                await registry.SubmitAsync(new RegistryChange.AdjustClientCount(arguments[0], -1)) is not null
+                await registry.SubmitChangeAsync(new RegistryChange.AdjustClientCount(arguments[0], -1)) is not null
                     ? []
                     : throw new RequestFailedException(
                         registry.Read(state => state.Servers.ContainsKey(arguments[0]))
                             ? $"No load on {arguments[0]}"
                             : $"No server with address {arguments[0]} found"
                     ),
-            [("getAllServers", 0)] = _ => new(ToServerListResponse(registry.Ring)),
+            [("getAllServers", 0)] = _ => new(ToServerListResponse(registry.RingMembers)),
             [("getAllFrontEndServers", 0)] = _ => new(ToServerListResponse(registry.FrontEnds)),
             [("getLeaderElectionLock", 0)] = async _ => new JsonObject
             {
-                ["can_lock"] = await registry.SubmitAsync(new RegistryChange.AcquireElectionLock()) is not null,
+                ["can_lock"] = await registry.SubmitChangeAsync(new RegistryChange.AcquireElectionLock()) is not null,
             },
             [("releaseLeaderElectionLock", 0)] = _ =>
                 ToEmptyResponseAsync(
-                    registry.SubmitAsync(
+                    registry.SubmitChangeAsync(
                         new RegistryChange.ReleaseElectionLock(registry.Read(state => state.ElectionCount))
                     )
                 ),
@@ -138,7 +138,7 @@ internal static class TierEndpoints
             // Without a majority nobody can count clients; but scores can still be seen.
             var isCurrent = registry.IsCurrent;
             var server = isCurrent
-                ? await registry.SubmitAsync(new RegistryChange.AssignClient(unreachable))
+                ? await registry.SubmitChangeAsync(new RegistryChange.AssignClient(unreachable))
                 : registry.FrontEnds.FirstOrDefault(server => !unreachable.Contains(server.Address))?.Address;
             if (server is null || await isReachable(server))
             {
@@ -146,7 +146,9 @@ internal static class TierEndpoints
             }
 
             await (
-                isCurrent ? registry.SubmitAsync(new RegistryChange.AdjustClientCount(server, -1)) : Task.CompletedTask
+                isCurrent
+                    ? registry.SubmitChangeAsync(new RegistryChange.AdjustClientCount(server, -1))
+                    : Task.CompletedTask
             );
             unreachable.Add(server);
         }

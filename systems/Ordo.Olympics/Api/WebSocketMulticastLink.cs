@@ -15,7 +15,7 @@ internal sealed class WebSocketMulticastLink : IMulticastLink
     /// <summary>How long a front-end may take to accept the connection or to answer a ping.</summary>
     private static readonly TimeSpan PeerTimeout = TimeSpan.FromSeconds(4);
 
-    private readonly Channel<byte[]> _frames = Channel.CreateBounded<byte[]>(MaxQueuedBatches);
+    private readonly Channel<byte[]> _sendQueue = Channel.CreateBounded<byte[]>(MaxQueuedBatches);
     private readonly CancellationTokenSource _stop;
     private volatile bool _isBroken;
 
@@ -29,7 +29,7 @@ internal sealed class WebSocketMulticastLink : IMulticastLink
 
     public void Send(IReadOnlyList<MulticastFrame> frames)
     {
-        if (_isBroken || !_frames.Writer.TryWrite(JsonSerializer.SerializeToUtf8Bytes(frames)))
+        if (_isBroken || !_sendQueue.Writer.TryWrite(JsonSerializer.SerializeToUtf8Bytes(frames)))
         {
             _isBroken = true;
         }
@@ -87,7 +87,7 @@ internal sealed class WebSocketMulticastLink : IMulticastLink
             socket.Options.KeepAliveTimeout = PeerTimeout;
             await socket.ConnectAsync(peerUri, stop).WaitAsync(PeerTimeout, stop);
             var closed = socket.ReceiveAsync(new byte[1].AsMemory(), stop).AsTask(); // Nothing comes; but only who reads sees the end.
-            await await Task.WhenAny(closed, SendAllAsync(socket, stop));
+            await await Task.WhenAny(closed, RunSendLoopAsync(socket, stop));
         }
         catch (Exception failure) when (failure is WebSocketException or OperationCanceledException or TimeoutException)
         {
@@ -99,9 +99,9 @@ internal sealed class WebSocketMulticastLink : IMulticastLink
         }
     }
 
-    private async Task SendAllAsync(WebSocket socket, CancellationToken stop)
+    private async Task RunSendLoopAsync(WebSocket socket, CancellationToken stop)
     {
-        await foreach (var frame in _frames.Reader.ReadAllAsync(stop))
+        await foreach (var frame in _sendQueue.Reader.ReadAllAsync(stop))
         {
             await socket.SendAsync(frame.AsMemory(), WebSocketMessageType.Text, endOfMessage: true, stop);
         }

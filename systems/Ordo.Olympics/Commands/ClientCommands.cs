@@ -12,12 +12,12 @@ namespace Ordo.Olympics.Commands;
 /// <summary>The terminal clients, with the menus of the original programs.</summary>
 internal static class ClientCommands
 {
-    private static readonly TimeSpan PullInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ScorePollInterval = TimeSpan.FromSeconds(5);
     private static readonly string TeamPrompt = $"Enter team name ({FormatList(ScoreService.Teams)}):";
     private static readonly string EventPrompt = $"Enter event type ({FormatList(ScoreService.Events)}):";
 
     /// <summary><c>ordo olympics client</c>.</summary>
-    public static CliCommand CreateClient() =>
+    public static CliCommand CreateClientCommand() =>
         Create(
             "client",
             "Shows scores and medals.",
@@ -64,7 +64,7 @@ internal static class ClientCommands
         );
 
     /// <summary><c>ordo olympics cacofonix</c>.</summary>
-    public static CliCommand CreateCacofonix()
+    public static CliCommand CreateScoreUpdaterCommand()
     {
         var delay = CliOptions.SecondsOption(
             "--request_delay",
@@ -89,7 +89,7 @@ internal static class ClientCommands
                                 eventName,
                                 rome,
                                 await PromptAsync(parseResult, "Enter score of Gaul:", stop),
-                                OlympicsOptions.Secret
+                                OlympicsOptions.ScoreUpdateSecret
                             ),
                             parseResult
                         );
@@ -104,10 +104,10 @@ internal static class ClientCommands
                                 team,
                                 await PromptAsync(
                                     parseResult,
-                                    $"Enter medal type ({FormatList(ScoreService.Medals)}):",
+                                    $"Enter medal type ({FormatList(ScoreService.MedalTypes)}):",
                                     stop
                                 ),
-                                OlympicsOptions.Secret
+                                OlympicsOptions.ScoreUpdateSecret
                             ),
                             parseResult
                         );
@@ -115,10 +115,17 @@ internal static class ClientCommands
             (client, _, stop) =>
                 [
                     ("setScore", () =>
-                        client.CallAsync(true, stop, "setScore", "Luge", "1", "1", OlympicsOptions.Secret)
+                        client.CallAsync(true, stop, "setScore", "Luge", "1", "1", OlympicsOptions.ScoreUpdateSecret)
                     ),
                     ("incrementMedalTally", () =>
-                        client.CallAsync(false, stop, "incrementMedalTally", "Gaul", "Gold", OlympicsOptions.Secret)
+                        client.CallAsync(
+                            false,
+                            stop,
+                            "incrementMedalTally",
+                            "Gaul",
+                            "Gold",
+                            OlympicsOptions.ScoreUpdateSecret
+                        )
                     ),
                 ]
         );
@@ -254,7 +261,7 @@ internal static class ClientCommands
 
     private static async Task PollScoresAsync(OlympicsClient client, ParseResult parseResult, CancellationToken stop)
     {
-        using var timer = new PeriodicTimer(PullInterval);
+        using var timer = new PeriodicTimer(ScorePollInterval);
         while (await timer.WaitForNextTickAsync(stop))
         {
             (string Request, string Row, string Label)[] queries =

@@ -17,38 +17,38 @@ internal sealed class OlympicsOptions
 {
     public const int MaxServers = 20;
 
-    private const double MinRho = 0.000001;
-    private const double MaxRho = 1000;
+    private const double MinDriftRate = 0.000001;
+    private const double MaxDriftRate = 1000;
     private const double MinPeriodSeconds = 0.05;
     private const double MaxPeriodSeconds = 86_400;
 
     private const int PeerPortOffset = 100; // From a server's port to the one where the others reach its member of the cluster,
     private const int ApiPortOffset = 200; // and to the one where servers reach it that have none.
 
-    private readonly Option<IPAddress?> _dispatcherHost = HostOption(
+    private readonly Option<IPAddress?> _dispatcherHost = CreateHostOption(
         "--disp_ip",
         "Where the dispatcher listens, and the front-ends with it.",
         IPAddress.Loopback
     );
-    private readonly Option<int> _dispatcherPort = PortOption("--disp_port", "Its port.", 9000);
-    private readonly Option<int> _frontEndPort = PortOption(
+    private readonly Option<int> _dispatcherPort = CreatePortOption("--disp_port", "Its port.", 9000);
+    private readonly Option<int> _frontEndPort = CreatePortOption(
         "--fes_port",
         "The port of front-end 0; the others have the next ones.",
         10_000
     );
-    private readonly Option<IPAddress?> _databaseHost = HostOption(
+    private readonly Option<IPAddress?> _databaseHost = CreateHostOption(
         "--db_ip",
         "Where the database listens.",
         IPAddress.Loopback
     );
-    private readonly Option<int> _databasePort = PortOption("--db_port", "Its port.", 8000);
-    private readonly Option<string> _raffleOrder = new("--raffle_order")
+    private readonly Option<int> _databasePort = CreatePortOption("--db_port", "Its port.", 8000);
+    private readonly Option<string> _raffleOrderingOption = new("--raffle_order")
     {
         Description = "Whose order of requests the raffle goes by: the front-ends', or that of the cluster's log.",
         DefaultValueFactory = _ => "lamport",
     };
 
-    private readonly Option<string> _store = new("--store")
+    private readonly Option<string> _scoreStoreOption = new("--store")
     {
         Description = "Where the scores are stored: replicated on three servers, or in the database server's files.",
         DefaultValueFactory = _ => "replicated",
@@ -59,41 +59,41 @@ internal sealed class OlympicsOptions
         MinPeriodSeconds,
         MaxPeriodSeconds
     );
-    private readonly Option<TimeSpan?> _delta = CliOptions.SecondsOption(
+    private readonly Option<TimeSpan?> _clockSkewOption = CliOptions.SecondsOption(
         "--delta",
         "How far apart synchronized clocks may drift. Default 10.",
         0.001,
         3600
     );
-    private readonly Option<double?> _rho = new("--rho")
+    private readonly Option<double?> _driftRateOption = new("--rho")
     {
         Description = "The assumed drift rate. Clocks are synchronized every delta / (2 * rho) seconds. Default 5.",
         HelpName = "RATE",
-        CustomParser = ParseRho,
+        CustomParser = ParseDriftRate,
     };
 
     public OlympicsOptions()
     {
-        _raffleOrder.AcceptOnlyFromAmong("lamport", "ordo");
-        _store.AcceptOnlyFromAmong("replicated", "files");
+        _raffleOrderingOption.AcceptOnlyFromAmong("lamport", "ordo");
+        _scoreStoreOption.AcceptOnlyFromAmong("replicated", "files");
     }
 
     public Option<int> FrontEndCount { get; } =
-        PortOption("--n_servers", $"How many front-ends there are, up to {MaxServers}.", 2);
+        CreatePortOption("--n_servers", $"How many front-ends there are, up to {MaxServers}.", 2);
     public Option<bool> EnableElections { get; } =
-        BooleanOption("--is_leader_election", "Whether the servers hold periodic leader elections.");
+        CreateBooleanOption("--is_leader_election", "Whether the servers hold periodic leader elections.");
     public Option<bool> EnableClockSync { get; } =
-        BooleanOption("--is_clock_sync", "Whether the leader synchronizes the clocks.");
+        CreateBooleanOption("--is_clock_sync", "Whether the leader synchronizes the clocks.");
     public Option<bool> EnableRaffle { get; } =
-        BooleanOption("--is_raffle", "Whether every hundredth request may win.");
-    public Option<TimeSpan?> PullInterval { get; } =
+        CreateBooleanOption("--is_raffle", "Whether every hundredth request may win.");
+    public Option<TimeSpan?> ScorePullInterval { get; } =
         CliOptions.SecondsOption(
             "--pull_interval",
             "Front-ends look for new scores so often, instead of having each at once.",
             0.01,
             3600
         );
-    public Option<string?> FilesDirectory { get; } =
+    public Option<string?> ScoreFilesDirectory { get; } =
         new("--files")
         {
             Description =
@@ -102,7 +102,7 @@ internal sealed class OlympicsOptions
             HelpName = "DIR",
         };
 
-    public ClusterCliOptions Cluster { get; } = new("olympics");
+    public ClusterCliOptions ClusterOptions { get; } = new("olympics");
 
     private IReadOnlyList<Option> AllOptions =>
         [
@@ -116,14 +116,14 @@ internal sealed class OlympicsOptions
             EnableClockSync,
             EnableRaffle,
             _electionPeriod,
-            _delta,
-            _rho,
-            _raffleOrder,
-            _store,
-            PullInterval,
-            FilesDirectory,
-            Cluster.DataOption,
-            Cluster.ServerOption,
+            _clockSkewOption,
+            _driftRateOption,
+            _raffleOrderingOption,
+            _scoreStoreOption,
+            ScorePullInterval,
+            ScoreFilesDirectory,
+            ClusterOptions.DataDirectoryOption,
+            ClusterOptions.ServerOption,
         ];
 
     public void AddTo(CliCommand command)
@@ -135,7 +135,7 @@ internal sealed class OlympicsOptions
     }
 
     /// <summary>Returns the arguments that give a child process the same options.</summary>
-    public IEnumerable<string> GetChildArguments(ParseResult parseResult) =>
+    public IEnumerable<string> GetChildProcessArguments(ParseResult parseResult) =>
         AllOptions.SelectMany(option =>
             parseResult.GetResult(option) is { Implicit: false } result
                 ? result.Tokens.Select(token => token.Value).Prepend(option.Name)
@@ -143,46 +143,46 @@ internal sealed class OlympicsOptions
         );
 
     /// <summary>What Cacofonix shows to change scores. No option: everybody on the machine sees those.</summary>
-    public static string Secret =>
+    public static string ScoreUpdateSecret =>
         Environment.GetEnvironmentVariable("ORDO_OLYMPICS_AUTH_ID") is not { Length: > 0 } secret
             ? "3f7ec58a7fb3617730d1d458de624044"
         : secret.Contains('/', StringComparison.Ordinal)
             ? throw new CommandException("ORDO_OLYMPICS_AUTH_ID can have no slash: it is a part of paths.")
         : secret;
 
-    public bool UsesClusterLog(ParseResult parseResult) => parseResult.GetValue(_raffleOrder) == "ordo";
+    public bool UsesClusterLog(ParseResult parseResult) => parseResult.GetValue(_raffleOrderingOption) == "ordo";
 
-    public bool UsesFileStore(ParseResult parseResult) => parseResult.GetValue(_store) == "files";
+    public bool UsesFileStore(ParseResult parseResult) => parseResult.GetValue(_scoreStoreOption) == "files";
 
     /// <summary>Returns the directory of <c>--store files</c>.</summary>
     public string GetScoreDirectory(ParseResult parseResult) =>
-        parseResult.GetValue(FilesDirectory)
-        ?? Path.Combine(parseResult.GetRequiredValue(Cluster.DataOption), "scores");
+        parseResult.GetValue(ScoreFilesDirectory)
+        ?? Path.Combine(parseResult.GetRequiredValue(ClusterOptions.DataDirectoryOption), "scores");
 
-    public StoreGuard CreateStoreGuard(ParseResult parseResult, ServerRegistry registry)
+    public StoreSelectionGuard CreateStoreSelectionGuard(ParseResult parseResult, ServerRegistry registry)
     {
         var directory = UsesFileStore(parseResult)
             ? GetScoreDirectory(parseResult)
-            : parseResult.GetValue(FilesDirectory);
+            : parseResult.GetValue(ScoreFilesDirectory);
         var fullPath = directory is null ? null : Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
-        return new StoreGuard(registry, parseResult.GetRequiredValue(_store), fullPath);
+        return new StoreSelectionGuard(registry, parseResult.GetRequiredValue(_scoreStoreOption), fullPath);
     }
 
-    public RingSettings GetRingSettings(ParseResult parseResult)
+    public ElectionAndClockSettings GetElectionAndClockSettings(ParseResult parseResult)
     {
-        var defaults = new RingSettings();
-        return new RingSettings
+        var defaults = new ElectionAndClockSettings();
+        return new ElectionAndClockSettings
         {
             ElectionPeriod = parseResult.GetValue(_electionPeriod) ?? defaults.ElectionPeriod,
-            Delta = parseResult.GetValue(_delta) ?? defaults.Delta,
-            Rho = parseResult.GetValue(_rho) ?? defaults.Rho,
+            MaxClockSkew = parseResult.GetValue(_clockSkewOption) ?? defaults.MaxClockSkew,
+            MaxDriftRate = parseResult.GetValue(_driftRateOption) ?? defaults.MaxDriftRate,
         };
     }
 
     /// <exception cref="CommandException">The options are valid one by one, but not together.</exception>
     public void Validate(ParseResult parseResult)
     {
-        var period = GetRingSettings(parseResult).SyncPeriod.TotalSeconds;
+        var period = GetElectionAndClockSettings(parseResult).ClockSyncPeriod.TotalSeconds;
         if (period is < MinPeriodSeconds or > MaxPeriodSeconds)
         {
             throw new CommandException(
@@ -192,12 +192,12 @@ internal sealed class OlympicsOptions
             );
         }
 
-        if (parseResult.GetValue(FilesDirectory) is "")
+        if (parseResult.GetValue(ScoreFilesDirectory) is "")
         {
             throw new CommandException("--files is empty. Name a directory.", CommandException.UsageExitCode);
         }
 
-        if (UsesFileStore(parseResult) && parseResult.GetValue(PullInterval) is not null)
+        if (UsesFileStore(parseResult) && parseResult.GetValue(ScorePullInterval) is not null)
         {
             throw new CommandException(
                 "With --store files, front ends have no cache. Remove --pull_interval, or use --store replicated.",
@@ -228,14 +228,14 @@ internal sealed class OlympicsOptions
             GetFrontEndAddress(parseResult, 1),
         ];
         var memberId = Array.IndexOf(members, address) + 1;
-        return memberId == 0 && parseResult.GetValue(Cluster.ServerOption) is null
+        return memberId == 0 && parseResult.GetValue(ClusterOptions.ServerOption) is null
             ? Task.FromResult(
                 BackingCluster.ForEndpoints(
                     [.. members.Select(member => $"{member.Address}:{member.Port + ApiPortOffset}")],
-                    Cluster.RequestTimeout
+                    ClusterOptions.RequestTimeout
                 )
             )
-            : Cluster.OpenClusterAsync(
+            : ClusterOptions.OpenClusterAsync(
                 parseResult,
                 stop,
                 member =>
@@ -259,7 +259,7 @@ internal sealed class OlympicsOptions
     }
 
     /// <param name="defaultValue">Null for none.</param>
-    public static Option<IPAddress?> HostOption(string name, string description, IPAddress? defaultValue) =>
+    public static Option<IPAddress?> CreateHostOption(string name, string description, IPAddress? defaultValue) =>
         new(name)
         {
             Description = description,
@@ -273,22 +273,22 @@ internal sealed class OlympicsOptions
             DefaultValueFactory = _ => defaultValue,
         };
 
-    private static double? ParseRho(ArgumentResult result)
+    private static double? ParseDriftRate(ArgumentResult result)
     {
         var text = result.Tokens[0].Value;
         if (
             double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var rho)
-            && rho is >= MinRho and <= MaxRho
+            && rho is >= MinDriftRate and <= MaxDriftRate
         )
         {
             return rho;
         }
 
-        result.AddError($"--rho must be {MinRho:0.######} to {MaxRho}, not '{text}'");
+        result.AddError($"--rho must be {MinDriftRate:0.######} to {MaxDriftRate}, not '{text}'");
         return null;
     }
 
-    private static Option<bool> BooleanOption(string name, string description) =>
+    private static Option<bool> CreateBooleanOption(string name, string description) =>
         new(name)
         {
             Description = description,
@@ -304,7 +304,7 @@ internal sealed class OlympicsOptions
         return null;
     }
 
-    private static Option<int> PortOption(string name, string description, int defaultValue) =>
+    private static Option<int> CreatePortOption(string name, string description, int defaultValue) =>
         new(name)
         {
             Description = description,

@@ -38,20 +38,20 @@ internal sealed class OlympicsServer : IAsyncDisposable
         "/watch",
     ];
 
-    private readonly IOrdoClient _cluster;
+    private readonly IOrdoClient _clusterClient;
     private readonly ServerTier _tier;
     private readonly List<IAsyncDisposable> _replicas = [];
     private readonly List<IDisposable> _resources = [];
 
-    private OlympicsServer(IOrdoClient cluster, ServerTier tier, RingSettings ring, Action<string> print)
+    private OlympicsServer(IOrdoClient cluster, ServerTier tier, ElectionAndClockSettings ring, Action<string> print)
     {
-        (_cluster, _tier) = (cluster, tier);
+        (_clusterClient, _tier) = (cluster, tier);
         Clock = new OffsetClock(
             TimeProvider.System,
             tier switch
             {
-                ServerTier.FrontEnd => Random.Shared.Next(1, RingSettings.MaxFrontEndOffset + 1),
-                ServerTier.Database => Random.Shared.Next(1, ring.MaxDatabaseOffset + 1),
+                ServerTier.FrontEnd => Random.Shared.Next(1, ElectionAndClockSettings.MaxFrontEndClockOffset + 1),
+                ServerTier.Database => Random.Shared.Next(1, ring.MaxDatabaseClockOffset + 1),
                 _ => 0,
             }
         );
@@ -78,25 +78,25 @@ internal sealed class OlympicsServer : IAsyncDisposable
     {
         await using var printer = new LinePrinter(parseResult.InvocationConfiguration.Output);
         await using var cluster = await options.OpenClusterAsync(parseResult, address, stop);
-        await cluster.RunAsync(
+        await cluster.RunServiceAsync(
             async serverStop =>
             {
                 await using var server = new OlympicsServer(
                     cluster.Client,
                     tier,
-                    options.GetRingSettings(parseResult),
+                    options.GetElectionAndClockSettings(parseResult),
                     printer.Print
                 );
                 server.Registry = new ServerRegistry(
-                    await server.JoinReplicaAsync<ReplicatedRegistry>("olympics-servers", serverStop),
+                    await server.OpenReplicaAsync<ReplicatedServerRegistry>("olympics-servers", serverStop),
                     new ServerEntry($"{address}", tier, Random.Shared.NextInt64(), server.Clock.Offset, number)
                 );
                 List<Func<CancellationToken, Task>> loops = [];
                 if (tier != ServerTier.Dispatcher) // The dispatcher never reads or writes scores.
                 {
-                    var guard = options.CreateStoreGuard(parseResult, server.Registry);
+                    var guard = options.CreateStoreSelectionGuard(parseResult, server.Registry);
                     await guard.RegisterStoreAsync(tier, serverStop);
-                    loops.Add(guard.WatchAsync);
+                    loops.Add(guard.WatchForStoreSwitchAsync);
                 }
 
                 var handlers = await createHandlers(server, serverStop);
@@ -115,14 +115,14 @@ internal sealed class OlympicsServer : IAsyncDisposable
     }
 
     /// <summary>Loads a state as soon as a majority is there.</summary>
-    public async Task<IReplica<T>> JoinReplicaAsync<T>(string name, CancellationToken stop)
+    public async Task<IReplica<T>> OpenReplicaAsync<T>(string name, CancellationToken stop)
         where T : class, new()
     {
         while (true)
         {
             try
             {
-                var replica = await _cluster.GetTopic(name).JoinAsync<T>(cancellationToken: stop);
+                var replica = await _clusterClient.GetTopic(name).JoinAsync<T>(cancellationToken: stop);
                 _replicas.Add(replica);
                 return replica;
             }
@@ -176,7 +176,7 @@ internal sealed class OlympicsServer : IAsyncDisposable
     }
 
     /// <summary>The protocol uses GET for every call, including those that change scores.</summary>
-    private static bool ChangesState(HttpRequest request)
+    private static bool IsStateChangingRequest(HttpRequest request)
     {
         var isQuery = ReadOnlyPaths.Any(query => request.Path.StartsWithSegments(query, StringComparison.Ordinal));
         return !isQuery && !ScoreboardEndpoints.IsPageFile(request);
@@ -199,7 +199,7 @@ internal sealed class OlympicsServer : IAsyncDisposable
         await using var host = new KestrelHost
         {
             IsPeerOrigin = IsKnownServerOrigin,
-            IsStateChangingGet = ChangesState,
+            IsStateChangingGet = IsStateChangingRequest,
         };
         host.ListenHttp(address);
         host.MapRoutes(app => app.UseWebSockets().Run(handlers.HandleRequest));

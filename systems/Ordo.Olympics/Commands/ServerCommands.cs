@@ -18,7 +18,7 @@ internal static class ServerCommands
     private const string ScoresTopic = "olympics";
 
     /// <summary><c>ordo olympics up</c>.</summary>
-    public static CliCommand CreateUp() =>
+    public static CliCommand CreateUpCommand() =>
         Create(
             "up",
             "Starts the dispatcher, the front-ends and the database, each in a process of its own. Ctrl-C ends them.",
@@ -26,7 +26,7 @@ internal static class ServerCommands
             async (options, parseResult, stop) =>
             {
                 await using var printer = new LinePrinter(parseResult.InvocationConfiguration.Output);
-                string[] arguments = [.. options.GetChildArguments(parseResult)];
+                string[] arguments = [.. options.GetChildProcessArguments(parseResult)];
                 var numbers = Enumerable.Range(0, parseResult.GetValue(options.FrontEndCount)).ToList();
                 List<IPEndPoint> addresses =
                 [
@@ -59,7 +59,7 @@ internal static class ServerCommands
         );
 
     /// <summary><c>ordo olympics dispatcher</c>.</summary>
-    public static CliCommand CreateDispatcher() =>
+    public static CliCommand CreateDispatcherCommand() =>
         Create(
             "dispatcher",
             "Leads clients to the front-ends, and draws the raffle.",
@@ -97,10 +97,10 @@ internal static class ServerCommands
         );
 
     /// <summary><c>ordo olympics frontend N</c>.</summary>
-    public static CliCommand CreateFrontEnd()
+    public static CliCommand CreateFrontEndCommand()
     {
         var number = CliOptions.NumberArgument("N", "Which of the front-ends.", 0, OlympicsOptions.MaxServers - 1);
-        var host = OlympicsOptions.HostOption(
+        var host = OlympicsOptions.CreateHostOption(
             "--fes_ip",
             "Where it listens, when that is not beside the dispatcher.",
             defaultValue: null
@@ -123,7 +123,8 @@ internal static class ServerCommands
                     address,
                     frontEndId,
                     $"Starting server {frontEndId} at ",
-                    (server, serverStop) => CreateFrontEndAsync(options, parseResult, frontEndId, server, serverStop),
+                    (server, serverStop) =>
+                        CreateFrontEndHandlersAsync(options, parseResult, frontEndId, server, serverStop),
                     stop
                 );
             }
@@ -134,7 +135,7 @@ internal static class ServerCommands
     }
 
     /// <summary><c>ordo olympics database</c>.</summary>
-    public static CliCommand CreateDatabase() =>
+    public static CliCommand CreateDatabaseCommand() =>
         Create(
             "database",
             "Serves the database API. With --store files, it also stores the scores.",
@@ -147,12 +148,12 @@ internal static class ServerCommands
                     options.GetDatabaseAddress(parseResult),
                     number: 0,
                     "Starting database at ",
-                    (server, serverStop) => CreateDatabaseAsync(options, parseResult, server, serverStop),
+                    (server, serverStop) => CreateDatabaseHandlersAsync(options, parseResult, server, serverStop),
                     stop
                 )
         );
 
-    private static async Task<TierHandlers> CreateDatabaseAsync(
+    private static async Task<TierHandlers> CreateDatabaseHandlersAsync(
         OlympicsOptions options,
         ParseResult parseResult,
         OlympicsServer server,
@@ -168,11 +169,11 @@ internal static class ServerCommands
         }
         else
         {
-            var board = await server.JoinReplicaAsync<Scoreboard>(ScoresTopic, stop);
+            var board = await server.OpenReplicaAsync<Scoreboard>(ScoresTopic, stop);
             store = new ReplicatedScoreStore(board, pullInterval: null, TimeProvider.System);
-            if (parseResult.GetValue(options.FilesDirectory) is { } path)
+            if (parseResult.GetValue(options.ScoreFilesDirectory) is { } path)
             {
-                var exporter = await ScoreExporter.ImportAsync(
+                var exporter = await ScoreExporter.ImportChangedFilesAsync(
                     server.RegisterForDispose(ScoreDirectory.Open(path)),
                     board,
                     stop
@@ -183,15 +184,15 @@ internal static class ServerCommands
 
         // The endpoints of the ring are added afterward, so that an election message does not count as load.
         var requests = new RequestCounter();
-        var scoreService = new ScoreService(store, OlympicsOptions.Secret, TimeProvider.System);
+        var scoreService = new ScoreService(store, OlympicsOptions.ScoreUpdateSecret, TimeProvider.System);
         var methods = TierEndpoints
             .ForDatabase(scoreService)
-            .ToDictionary(entry => entry.Key, entry => requests.Track(entry.Value));
-        loops.AddRange(JoinRing(options, parseResult, server, methods, () => requests.InProgress));
+            .ToDictionary(entry => entry.Key, entry => requests.WrapHandler(entry.Value));
+        loops.AddRange(SetUpElectionAndClockSync(options, parseResult, server, methods, () => requests.InProgress));
         return new TierHandlers(new RpcRouter(methods).HandleAsync, loops);
     }
 
-    private static async Task<TierHandlers> CreateFrontEndAsync(
+    private static async Task<TierHandlers> CreateFrontEndHandlersAsync(
         OlympicsOptions options,
         ParseResult parseResult,
         int frontEndId,
@@ -202,20 +203,20 @@ internal static class ServerCommands
         var registry = server.Registry;
         IScoreStore store = options.UsesFileStore(parseResult)
             ? server.RegisterForDispose(
-                new DatabaseClient($"{options.GetDatabaseAddress(parseResult)}", OlympicsOptions.Secret)
+                new DatabaseClient($"{options.GetDatabaseAddress(parseResult)}", OlympicsOptions.ScoreUpdateSecret)
             )
             : new ReplicatedScoreStore(
-                await server.JoinReplicaAsync<Scoreboard>(ScoresTopic, stop),
-                parseResult.GetValue(options.PullInterval),
+                await server.OpenReplicaAsync<Scoreboard>(ScoresTopic, stop),
+                parseResult.GetValue(options.ScorePullInterval),
                 TimeProvider.System
             );
-        var scoreService = new ScoreService(store, OlympicsOptions.Secret, TimeProvider.System);
-        var group = await server.JoinReplicaAsync<ReplicatedGroup>("olympics-multicast", stop);
+        var scoreService = new ScoreService(store, OlympicsOptions.ScoreUpdateSecret, TimeProvider.System);
+        var group = await server.OpenReplicaAsync<ReplicatedMulticastGroup>("olympics-multicast", stop);
         var multicast = new MulticastLoop(frontEndId, registry.SelfAddress, group, options.UsesClusterLog(parseResult));
-        var pushNotifier = new PushNotifier(registry, store, () => multicast.FrontEnds, server.PeerClient);
+        var pushNotifier = new PushNotifier(registry, store, () => multicast.FrontEndAddresses, server.PeerClient);
         var methods = TierEndpoints.ForFrontEnd(scoreService, server.Clock, registry, pushNotifier, multicast);
         new ForeignFrontEndEndpoints(group, multicast, scoreService).MapEndpoints(methods);
-        var ringLoops = JoinRing(options, parseResult, server, methods, () =>
+        var ringLoops = SetUpElectionAndClockSync(options, parseResult, server, methods, () =>
             registry.Read(state => state.Servers.GetValueOrDefault(registry.SelfAddress)?.ClientCount ?? 0)
         );
         var router = new RpcRouter(methods);
@@ -238,12 +239,12 @@ internal static class ServerCommands
                 context.WebSockets.IsWebSocketRequest
                     ? multicast.AcceptLinkAsync(context)
                     : (scoreboardEndpoints.FindHandler(context.Request) ?? router.HandleAsync)(context),
-            [.. ringLoops, multicast.RunAsync, multicast.ReportRequestsAsync, pushNotifier.RunAsync]
+            [.. ringLoops, multicast.RunAsync, multicast.LogRequestCountsAsync, pushNotifier.RunAsync]
         );
     }
 
     /// <summary>Adds the endpoints of election and clock synchronization, and returns their enabled loops.</summary>
-    private static List<Func<CancellationToken, Task>> JoinRing(
+    private static List<Func<CancellationToken, Task>> SetUpElectionAndClockSync(
         OlympicsOptions options,
         ParseResult parseResult,
         OlympicsServer server,
@@ -253,17 +254,17 @@ internal static class ServerCommands
     {
         var ring = new RingMember(
             server.Registry,
-            options.GetRingSettings(parseResult),
+            options.GetElectionAndClockSettings(parseResult),
             load,
             server.Clock,
             server.PeerClient,
             server.Print
         );
         ring.MapEndpoints(methods);
-        List<Func<CancellationToken, Task>> loops = [ring.PassElectionsAsync];
+        List<Func<CancellationToken, Task>> loops = [ring.ForwardElectionMessagesAsync];
         if (parseResult.GetValue(options.EnableElections))
         {
-            loops.Add(ring.StartElectionsAsync);
+            loops.Add(ring.RunPeriodicElectionsAsync);
         }
 
         if (parseResult.GetValue(options.EnableClockSync))

@@ -51,9 +51,10 @@ internal sealed class GroupMulticast(int self, long incarnation)
     /// <summary>
     /// Multicasts client requests. Returns the first timestamp, or null if this front end is not in the group yet.
     /// </summary>
-    public LamportTimestamp? Submit(int count = 1)
+    public LamportTimestamp? MulticastRequests(int count = 1)
     {
-        var timestamp = _views.Count > 0 ? _views.Last().Value.Multicast.Submit(count) : (LamportTimestamp?)null;
+        var timestamp =
+            _views.Count > 0 ? _views.Last().Value.Multicast.MulticastRequests(count) : (LamportTimestamp?)null;
         CollectOutput();
         return timestamp;
     }
@@ -97,7 +98,7 @@ internal sealed class GroupMulticast(int self, long incarnation)
         {
             if (group.Views.All(open => open.Number != number))
             {
-                multicast.Complete();
+                multicast.CompleteView();
                 CollectOutput();
                 _views.Remove(number);
                 continue;
@@ -110,7 +111,7 @@ internal sealed class GroupMulticast(int self, long incarnation)
 
             if (number != _views.Last().Key)
             {
-                multicast.Close();
+                multicast.AnnounceNoMoreRequests();
             }
         }
 

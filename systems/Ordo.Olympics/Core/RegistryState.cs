@@ -146,9 +146,9 @@ internal class RegistryState
                     )
                     .MinBy(server => server.ClientCount)
                     ?.Address;
-                return leastLoaded is null ? null : AdjustClients(leastLoaded, 1);
+                return leastLoaded is null ? null : AdjustClientCount(leastLoaded, 1);
             case RegistryChange.AdjustClientCount(var address, var delta):
-                return AdjustClients(address, delta);
+                return AdjustClientCount(address, delta);
             case RegistryChange.AcquireElectionLock when !IsElecting:
                 IsElecting = true;
                 return $"{++ElectionCount}";
@@ -174,7 +174,7 @@ internal class RegistryState
     private static int GetPort(ServerEntry server) =>
         int.TryParse(server.Address[(server.Address.LastIndexOf(':') + 1)..], out var port) ? port : 0;
 
-    private string? AdjustClients(string address, int delta)
+    private string? AdjustClientCount(string address, int delta)
     {
         if (!Servers.TryGetValue(address, out var server) || server.ClientCount + delta < 0)
         {

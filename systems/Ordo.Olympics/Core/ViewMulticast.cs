@@ -45,7 +45,7 @@ internal sealed class ViewMulticast(IReadOnlyCollection<int> members, int self, 
     private bool IsFlushed => _failed.All(failed => Survivors.All(member => _flushed.Contains((failed, member))));
 
     /// <summary>Multicasts client requests, and returns the timestamp of the first.</summary>
-    public LamportTimestamp Submit(int count = 1)
+    public LamportTimestamp MulticastRequests(int count = 1)
     {
         var first = _multicast.Multicast(default).Timestamp;
         for (var index = 1; index < count; index++)
@@ -54,7 +54,7 @@ internal sealed class ViewMulticast(IReadOnlyCollection<int> members, int self, 
         }
 
         Outbox.Add(new GroupMessage.Request(first, count));
-        Deliver();
+        DeliverRequests();
         return first;
     }
 
@@ -82,7 +82,7 @@ internal sealed class ViewMulticast(IReadOnlyCollection<int> members, int self, 
                 break;
         }
 
-        Deliver();
+        DeliverRequests();
     }
 
     /// <summary>Removes a failed member and starts the flush. The caller discards its later messages.</summary>
@@ -100,11 +100,11 @@ internal sealed class ViewMulticast(IReadOnlyCollection<int> members, int self, 
         Outbox.AddRange(orphans.Select(timestamp => new GroupMessage.Request(timestamp)));
         Outbox.Add(new GroupMessage.Flushed(member));
         _flushed.Add((member, self));
-        Deliver();
+        DeliverRequests();
     }
 
     /// <summary>Announces that this front end submits no more requests in this view.</summary>
-    public void Close()
+    public void AnnounceNoMoreRequests()
     {
         if (_closed.Add(self))
         {
@@ -114,9 +114,9 @@ internal sealed class ViewMulticast(IReadOnlyCollection<int> members, int self, 
 
     /// <summary>Ends the view after another member has found it complete.</summary>
     /// <remarks>That member has seen every acknowledgment, so all remaining requests are in the queue here.</remarks>
-    public void Complete() => Delivered.AddRange(HeldBack);
+    public void CompleteView() => Delivered.AddRange(HeldBack);
 
-    private void Deliver()
+    private void DeliverRequests()
     {
         if (!IsFlushed)
         {

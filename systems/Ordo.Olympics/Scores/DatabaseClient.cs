@@ -14,13 +14,13 @@ internal sealed class DatabaseClient(string database, string secret) : IScoreSto
 
     private readonly PeerClient _peerClient = new(TimeoutSeconds);
 
-    public async ValueTask<IReadOnlyDictionary<string, ScoreCell>?> ReadAsync(string row)
+    public async ValueTask<IReadOnlyDictionary<string, ScoreCell>?> ReadRowAsync(string row)
     {
         var (method, valuesField) = ScoreService.Teams.Contains(row)
             ? ("query_medal_tally_by_team", "medals")
             : ("query_score_by_game", "scores");
         var response = await CallAsync(isWrite: false, method, row);
-        var file = ScoreFile.All.First(file => file.Row == row);
+        var file = ScoreFile.All.First(file => file.RowName == row);
         return file.ParseRow(response[valuesField], response["time"]) ?? throw CreateInvalidResponseError();
     }
 
@@ -37,7 +37,7 @@ internal sealed class DatabaseClient(string database, string secret) : IScoreSto
         return CallAsync(isWrite: true, call);
     }
 
-    public async ValueTask<Scoreboard> ReadBoardAsync()
+    public async ValueTask<Scoreboard> ReadScoreboardAsync()
     {
         var response = await CallAsync(isWrite: false, "query_board");
         try

@@ -16,8 +16,8 @@ internal sealed class FileScoreStore : IScoreStore
     private readonly Dictionary<string, FileState> _files;
 
     /// <summary>The stored changes, for the page and for push clients. Its lock is never held during I/O.</summary>
-    private readonly Scoreboard _board;
-    private readonly Lock _boardLock = new();
+    private readonly Scoreboard _scoreboard;
+    private readonly Lock _scoreboardLock = new();
 
     /// <summary>Loads the files of a directory.</summary>
     /// <exception cref="CommandException">A file is invalid or cannot be read.</exception>
@@ -25,22 +25,22 @@ internal sealed class FileScoreStore : IScoreStore
     {
         _directory = directory;
         _files = ScoreFile.All.ToDictionary(
-            file => file.Row,
-            file => new FileState(file) { Row = directory.Load(file) }
+            file => file.RowName,
+            file => new FileState(file) { Row = directory.LoadRow(file) }
         );
 
         // Front ends remember the number of the last update that they pushed, so numbers must grow across restarts.
-        _board = new Scoreboard { LastUpdateNumber = time.GetUtcNow().UtcTicks };
+        _scoreboard = new Scoreboard { LastUpdateNumber = time.GetUtcNow().UtcTicks };
         foreach (var fileState in _files.Values)
         {
             if (fileState.Row is { } row)
             {
-                _board.Rows[fileState.File.Row] = row;
+                _scoreboard.Rows[fileState.File.RowName] = row;
             }
         }
     }
 
-    public ValueTask<IReadOnlyDictionary<string, ScoreCell>?> ReadAsync(string row) => new(_files[row].Row);
+    public ValueTask<IReadOnlyDictionary<string, ScoreCell>?> ReadRowAsync(string row) => new(_files[row].Row);
 
     public async Task WriteAsync(ScoreChange change)
     {
@@ -70,11 +70,11 @@ internal sealed class FileScoreStore : IScoreStore
         await stored.Task;
     }
 
-    public ValueTask<Scoreboard> ReadBoardAsync()
+    public ValueTask<Scoreboard> ReadScoreboardAsync()
     {
-        lock (_boardLock)
+        lock (_scoreboardLock)
         {
-            return new(_board.Clone());
+            return new(_scoreboard.Clone());
         }
     }
 
@@ -91,19 +91,19 @@ internal sealed class FileScoreStore : IScoreStore
 
         try
         {
-            _directory.Replace(fileState.File.Name, fileState.File.Format(row!));
+            _directory.ReplaceFile(fileState.File.FileName, fileState.File.Format(row!));
         }
         catch (IOException error)
         {
-            var reason = $"Cannot write {fileState.File.Name}, and the outcome is unknown: {error.Message}";
+            var reason = $"Cannot write {fileState.File.FileName}, and the outcome is unknown: {error.Message}";
             batch.ForEach(write => write.Stored.SetException(new RequestFailedException(reason)));
             return;
         }
 
         fileState.Row = row;
-        lock (_boardLock)
+        lock (_scoreboardLock)
         {
-            batch.ForEach(write => _board.Apply(write.Change));
+            batch.ForEach(write => _scoreboard.Apply(write.Change));
         }
 
         batch.ForEach(write => write.Stored.SetResult());

@@ -7,11 +7,11 @@ namespace Ordo.Olympics.Scores;
 internal interface IScoreStore
 {
     /// <summary>Returns a row, or null if it was never written.</summary>
-    ValueTask<IReadOnlyDictionary<string, ScoreCell>?> ReadAsync(string row);
+    ValueTask<IReadOnlyDictionary<string, ScoreCell>?> ReadRowAsync(string row);
 
     /// <summary>Applies a change, and completes once it is on disk.</summary>
     Task WriteAsync(ScoreChange change);
 
     /// <summary>Returns all rows and the latest changes, for the scoreboard page and for push clients.</summary>
-    ValueTask<Scoreboard> ReadBoardAsync();
+    ValueTask<Scoreboard> ReadScoreboardAsync();
 }

@@ -9,7 +9,7 @@ internal sealed class ReplicatedScoreStore(IReplica<Scoreboard> board, TimeSpan?
 {
     private volatile Cache? _cache;
 
-    public ValueTask<IReadOnlyDictionary<string, ScoreCell>?> ReadAsync(string row)
+    public ValueTask<IReadOnlyDictionary<string, ScoreCell>?> ReadRowAsync(string row)
     {
         if (pullInterval is null)
         {
@@ -32,7 +32,7 @@ internal sealed class ReplicatedScoreStore(IReplica<Scoreboard> board, TimeSpan?
         _cache = null; // A client sees its own writes at the same front end.
     }
 
-    public ValueTask<Scoreboard> ReadBoardAsync() => new(board.Read(state => state.Clone()));
+    public ValueTask<Scoreboard> ReadScoreboardAsync() => new(board.Read(state => state.Clone()));
 
     private sealed record Cache(Dictionary<string, IReadOnlyDictionary<string, ScoreCell>> Rows, long CreatedAt);
 }

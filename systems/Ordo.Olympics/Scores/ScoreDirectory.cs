@@ -9,7 +9,7 @@ internal sealed class ScoreDirectory(IDisk disk) : IDisposable
 {
     private const int MaxFileBytes = 4096;
 
-    private readonly StorageLock _lock = StorageLock.Acquire(disk);
+    private readonly StorageLock _directoryLock = StorageLock.Acquire(disk);
 
     /// <summary>Locks a directory, which is created if it is missing.</summary>
     /// <exception cref="CommandException">The directory is in use or inaccessible.</exception>
@@ -33,12 +33,12 @@ internal sealed class ScoreDirectory(IDisk disk) : IDisposable
 
     /// <summary>Returns the row that a score file holds, or null if the file does not exist.</summary>
     /// <exception cref="CommandException">The file is invalid or cannot be read.</exception>
-    public IReadOnlyDictionary<string, ScoreCell>? Load(ScoreFile file) =>
-        Read(file.Name) is { } content ? file.Parse(content, GetPath(file.Name)) : null;
+    public IReadOnlyDictionary<string, ScoreCell>? LoadRow(ScoreFile file) =>
+        ReadFile(file.FileName) is { } content ? file.Parse(content, GetPath(file.FileName)) : null;
 
     /// <summary>Returns the content of a file, or null if it does not exist.</summary>
     /// <exception cref="CommandException">The file cannot be read.</exception>
-    public string? Read(string name)
+    public string? ReadFile(string name)
     {
         try
         {
@@ -47,7 +47,7 @@ internal sealed class ScoreDirectory(IDisk disk) : IDisposable
                 return null;
             }
 
-            using var file = disk.Open(name, FileAccess.Read);
+            using var file = disk.OpenFile(name, FileAccess.Read);
             var content = new byte[MaxFileBytes];
             var length = file.Read(0, content);
             return Encoding.UTF8.GetString(content, 0, length);
@@ -59,22 +59,22 @@ internal sealed class ScoreDirectory(IDisk disk) : IDisposable
     }
 
     /// <summary>Replaces a file durably, so that a crash leaves either its old or its new content.</summary>
-    public void Replace(string name, string content)
+    public void ReplaceFile(string name, string content)
     {
         var temporary = $"{name}.new";
-        disk.Delete(temporary);
-        using (var file = disk.Create(temporary))
+        disk.DeleteFile(temporary);
+        using (var file = disk.CreateFile(temporary))
         {
             file.Write(0, Encoding.UTF8.GetBytes(content));
             file.Flush();
         }
 
-        disk.Rename(temporary, name);
+        disk.RenameFile(temporary, name);
         disk.FlushDirectory();
     }
 
     /// <summary>Returns the path of a file, for error messages.</summary>
     public string GetPath(string name) => Path.Combine($"{disk}", name);
 
-    public void Dispose() => _lock.Dispose();
+    public void Dispose() => _directoryLock.Dispose();
 }

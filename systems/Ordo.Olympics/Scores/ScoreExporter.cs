@@ -15,22 +15,22 @@ internal sealed class ScoreExporter
     private static readonly TimeSpan ExportInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly ScoreDirectory _directory;
-    private readonly IReplica<Scoreboard> _board;
+    private readonly IReplica<Scoreboard> _scoreboard;
     private readonly string _topicId;
 
     /// <summary>The content of each file that exists, by its row.</summary>
-    private readonly Dictionary<string, string> _contents = [];
+    private readonly Dictionary<string, string> _fileContentsByRow = [];
 
     private ScoreExporter(ScoreDirectory directory, IReplica<Scoreboard> board, string topicId)
     {
         _directory = directory;
-        _board = board;
+        _scoreboard = board;
         _topicId = topicId;
     }
 
     /// <summary>Imports the files that have changed since their last export. After that, exporting is safe.</summary>
     /// <exception cref="CommandException">A file is invalid, inaccessible, or conflicts with the cluster.</exception>
-    public static async Task<ScoreExporter> ImportAsync(
+    public static async Task<ScoreExporter> ImportChangedFilesAsync(
         ScoreDirectory directory,
         IReplica<Scoreboard> board,
         CancellationToken stop
@@ -47,7 +47,7 @@ internal sealed class ScoreExporter
             catch (IOException error)
             {
                 throw new CommandException(
-                    $"Cannot write {directory.GetPath(GetRecordFileName(file))}: {error.Message}"
+                    $"Cannot write {directory.GetPath(GetExportRecordFileName(file))}: {error.Message}"
                 );
             }
         }
@@ -78,7 +78,7 @@ internal sealed class ScoreExporter
     {
         foreach (var file in ScoreFile.All)
         {
-            var previous = _contents.GetValueOrDefault(file.Row, "");
+            var previous = _fileContentsByRow.GetValueOrDefault(file.RowName, "");
             var content = ReadRow(file) is { } row ? file.Format(row) : previous;
             if (content == previous)
             {
@@ -86,18 +86,18 @@ internal sealed class ScoreExporter
             }
 
             // A crash between these writes leaves either content in the file, and both must count as exported.
-            WriteRecord(file, new ExportRecord(previous, Pending: content));
-            _directory.Replace(file.Name, content);
-            _contents[file.Row] = content;
-            WriteRecord(file, new ExportRecord(content));
+            WriteExportRecord(file, new ExportRecord(previous, PendingContent: content));
+            _directory.ReplaceFile(file.FileName, content);
+            _fileContentsByRow[file.RowName] = content;
+            WriteExportRecord(file, new ExportRecord(content));
         }
     }
 
-    private static string GetRecordFileName(ScoreFile file) => $".{file.Name}.exported";
+    private static string GetExportRecordFileName(ScoreFile file) => $".{file.FileName}.exported";
 
     private async Task ImportFileAsync(ScoreFile file, CancellationToken stop)
     {
-        if (_directory.Load(file) is not { } fileRow)
+        if (_directory.LoadRow(file) is not { } fileRow)
         {
             return;
         }
@@ -105,41 +105,41 @@ internal sealed class ScoreExporter
         var content = file.Format(fileRow);
         var clusterRow = ReadRow(file);
         var clusterContent = clusterRow is null ? null : file.Format(clusterRow);
-        var record = ReadRecord(file);
-        var hasFileChanged = content != record?.Content && content != record?.Pending;
+        var record = ReadExportRecord(file);
+        var hasFileChanged = content != record?.Content && content != record?.PendingContent;
         var hasClusterChanged = clusterContent != record?.Content;
         if (hasFileChanged && content != clusterContent)
         {
             // Front ends may already accept updates, so the import applies only if the row is still the same.
-            var import = new ScoreChange(file.Row, fileRow, ScoreChangeKind.Import, Expected: clusterRow);
-            if (hasClusterChanged || !await _board.SubmitAsync(import, stop))
+            var import = new ScoreChange(file.RowName, fileRow, ScoreChangeKind.Import, Expected: clusterRow);
+            if (hasClusterChanged || !await _scoreboard.SubmitAsync(import, stop))
             {
                 throw new CommandException(
-                    $"The file {_directory.GetPath(file.Name)} and the replicated store both have changes to "
-                        + $"{file.Row}. Move the file away to keep the replicated values, or use --store files."
+                    $"The file {_directory.GetPath(file.FileName)} and the replicated store both have changes to "
+                        + $"{file.RowName}. Move the file away to keep the replicated values, or use --store files."
                 );
             }
         }
 
-        WriteRecord(file, new ExportRecord(content));
-        _contents[file.Row] = content;
+        WriteExportRecord(file, new ExportRecord(content));
+        _fileContentsByRow[file.RowName] = content;
     }
 
     private IReadOnlyDictionary<string, ScoreCell>? ReadRow(ScoreFile file) =>
-        _board.Read(state => state.Rows.GetValueOrDefault(file.Row));
+        _scoreboard.Read(state => state.Rows.GetValueOrDefault(file.RowName));
 
     /// <summary>The record of another cluster is ignored, because this one may never have had those values.</summary>
-    private ExportRecord? ReadRecord(ScoreFile file) =>
-        _directory.Read(GetRecordFileName(file))?.Split('\n') is [var topicId, var content, var pending]
+    private ExportRecord? ReadExportRecord(ScoreFile file) =>
+        _directory.ReadFile(GetExportRecordFileName(file))?.Split('\n') is [var topicId, var content, var pending]
         && topicId == _topicId
             ? new ExportRecord(content, pending)
             : null;
 
-    private void WriteRecord(ScoreFile file, ExportRecord record) =>
-        _directory.Replace(GetRecordFileName(file), $"{_topicId}\n{record.Content}\n{record.Pending}");
+    private void WriteExportRecord(ScoreFile file, ExportRecord record) =>
+        _directory.ReplaceFile(GetExportRecordFileName(file), $"{_topicId}\n{record.Content}\n{record.PendingContent}");
 
     /// <summary>What a file held when it last agreed with the cluster. It is stored beside the file.</summary>
     /// <param name="Content">The content that was last exported or imported. It is empty if there was none.</param>
-    /// <param name="Pending">The content that is about to replace it. It is empty between exports.</param>
-    private sealed record ExportRecord(string Content, string Pending = "");
+    /// <param name="PendingContent">The content that is about to replace it. It is empty between exports.</param>
+    private sealed record ExportRecord(string Content, string PendingContent = "");
 }

@@ -6,7 +6,7 @@ using Ordo.CommandLine;
 namespace Ordo.Olympics.Scores;
 
 /// <summary>The JSON file of one event or team: its values, and the times of their last updates.</summary>
-internal sealed record ScoreFile(string Row, IReadOnlyList<string> Columns, string Name)
+internal sealed record ScoreFile(string RowName, IReadOnlyList<string> Columns, string FileName)
 {
     public static IReadOnlyList<ScoreFile> All { get; } =
     [
@@ -15,7 +15,7 @@ internal sealed record ScoreFile(string Row, IReadOnlyList<string> Columns, stri
             ScoreService.Teams,
             $"{eventName}_score.json"
         )),
-        .. ScoreService.Teams.Select(team => new ScoreFile(team, ScoreService.Medals, $"{team}_medal.json")),
+        .. ScoreService.Teams.Select(team => new ScoreFile(team, ScoreService.MedalTypes, $"{team}_medal.json")),
     ];
 
     public string Format(IReadOnlyDictionary<string, ScoreCell> cells)

@@ -19,11 +19,11 @@ internal sealed class ScoreService(IScoreStore store, string secret, TimeProvide
     /// <summary>Delays the response to a wrong secret, without delaying other clients.</summary>
     private static readonly TimeSpan WrongSecretDelay = TimeSpan.FromSeconds(0.5);
 
-    private readonly byte[] _secret = SHA256.HashData(Encoding.UTF8.GetBytes(secret));
+    private readonly byte[] _secretHash = SHA256.HashData(Encoding.UTF8.GetBytes(secret));
 
     public static IReadOnlyList<string> Teams { get; } = ["Gaul", "Rome"];
     public static IReadOnlyList<string> Events { get; } = ["Luge", "Stone Curling", "Stone Skating"];
-    public static IReadOnlyList<string> Medals { get; } = ["Bronze", "Silver", "Gold"];
+    public static IReadOnlyList<string> MedalTypes { get; } = ["Bronze", "Silver", "Gold"];
 
     /// <exception cref="RequestFailedException">There is no such event.</exception>
     public static string EnsureValidEvent(string eventName) =>
@@ -47,19 +47,19 @@ internal sealed class ScoreService(IScoreStore store, string secret, TimeProvide
     }
 
     public async ValueTask<JsonObject> GetMedalTallyAsync(string team) =>
-        ToResponse("medals", Medals, await store.ReadAsync(EnsureValidTeam(team)));
+        ToResponse("medals", MedalTypes, await store.ReadRowAsync(EnsureValidTeam(team)));
 
     public async ValueTask<JsonObject> GetScoreAsync(string eventName) =>
-        ToResponse("scores", Teams, await store.ReadAsync(EnsureValidEvent(eventName)));
+        ToResponse("scores", Teams, await store.ReadRowAsync(EnsureValidEvent(eventName)));
 
     /// <summary>The board is a JSON string, because the protocol's object keys cannot contain spaces.</summary>
-    public async ValueTask<JsonObject> GetBoardAsync() =>
-        new() { ["board"] = JsonSerializer.Serialize(await store.ReadBoardAsync()) };
+    public async ValueTask<JsonObject> GetScoreboardAsync() =>
+        new() { ["board"] = JsonSerializer.Serialize(await store.ReadScoreboardAsync()) };
 
     public async ValueTask<JsonObject> AddMedalAsync(string team, string medal, string providedSecret, string timestamp)
     {
         await AuthenticateAsync(providedSecret);
-        var column = Medals.FirstOrDefault(known => known.Equals(medal, StringComparison.OrdinalIgnoreCase))
+        var column = MedalTypes.FirstOrDefault(known => known.Equals(medal, StringComparison.OrdinalIgnoreCase))
             ?? throw new RequestFailedException($"Invalid Medal: '{medal}'");
         var medals = new Dictionary<string, ScoreCell> { [column] = new(1, timestamp) };
         await store.WriteAsync(new ScoreChange(EnsureValidTeam(team), medals, ScoreChangeKind.Add));
@@ -87,7 +87,12 @@ internal sealed class ScoreService(IScoreStore store, string secret, TimeProvide
     /// <exception cref="RequestFailedException">The secret is wrong.</exception>
     public async ValueTask AuthenticateAsync(string providedSecret)
     {
-        if (!CryptographicOperations.FixedTimeEquals(SHA256.HashData(Encoding.UTF8.GetBytes(providedSecret)), _secret))
+        if (
+            !CryptographicOperations.FixedTimeEquals(
+                SHA256.HashData(Encoding.UTF8.GetBytes(providedSecret)),
+                _secretHash
+            )
+        )
         {
             await Task.Delay(WrongSecretDelay, time);
             throw new RequestFailedException($"Authentication Failed '{providedSecret}'");

@@ -24,7 +24,7 @@ internal sealed class LocalServerController(IReadOnlyList<string> addresses)
             && addresses.ToList().IndexOf(address) is >= 0 and var index
         )
         {
-            (action == "kill" ? (Action<int>)servers.Kill : servers.Restart)(index);
+            (action == "kill" ? (Action<int>)servers.KillServer : servers.RestartServer)(index);
         }
     }
 }

@@ -34,12 +34,12 @@ internal sealed class ScoreboardEndpoints(
         connectSources: "http:"
     );
 
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
     private string _statusJson = "";
-    private string _version = "";
+    private string _statusVersion = "";
     private long _refreshedAt;
     private Task _refreshTask = Task.CompletedTask;
-    private volatile Scoreboard _board = new();
+    private volatile Scoreboard _scoreboard = new();
     private volatile string? _storeError;
 
     /// <summary>Returns whether a request is for one of the static files of the pages.</summary>
@@ -52,13 +52,13 @@ internal sealed class ScoreboardEndpoints(
         {
             "/" => StaticFiles["/scoreboard.html"],
             "/cacofonix" => StaticFiles["/cacofonix.html"],
-            var path when path.StartsWith("/watch/", StringComparison.Ordinal) => HandleWatchAsync,
+            var path when path.StartsWith("/watch/", StringComparison.Ordinal) => HandleLongPollAsync,
             var path when path.StartsWith("/server/", StringComparison.Ordinal) => HandleServerControlAsync,
             var path => StaticFiles.GetValueOrDefault(path),
         };
 
     /// <summary>Answers with what there is as soon as it is another version than the asker has.</summary>
-    private async Task HandleWatchAsync(HttpContext context)
+    private async Task HandleLongPollAsync(HttpContext context)
     {
         var clientVersion = context.Request.Path.Value!["/watch/".Length..];
         var start = time.GetTimestamp();
@@ -97,7 +97,7 @@ internal sealed class ScoreboardEndpoints(
 
     private (string Version, string StatusJson) GetStatus()
     {
-        lock (_gate)
+        lock (_lock)
         {
             if (_refreshedAt == 0 || time.GetElapsedTime(_refreshedAt) >= RefreshInterval)
             {
@@ -108,11 +108,11 @@ internal sealed class ScoreboardEndpoints(
                 }
 
                 _statusJson = JsonSerializer.Serialize(BuildStatus(), JsonSerializerOptions.Web);
-                _version = $"{_statusJson.GetHashCode(StringComparison.Ordinal):x8}";
+                _statusVersion = $"{_statusJson.GetHashCode(StringComparison.Ordinal):x8}";
                 _refreshedAt = time.GetTimestamp();
             }
 
-            return (_version, _statusJson);
+            return (_statusVersion, _statusJson);
         }
     }
 
@@ -120,7 +120,7 @@ internal sealed class ScoreboardEndpoints(
     {
         try
         {
-            _board = await store.ReadBoardAsync();
+            _scoreboard = await store.ReadScoreboardAsync();
             _storeError = null;
         }
         catch (RequestFailedException error)
@@ -133,7 +133,7 @@ internal sealed class ScoreboardEndpoints(
     {
         var (logRaffle, winners) = multicast.ClusterLogRaffle;
         var multicastRaffle = multicast.Raffle;
-        var board = _board;
+        var board = _scoreboard;
         var (rows, lastChange) = (board.Rows, board.LastChange);
         var (servers, leader) = registry.Read(state =>
             (RegistryState.SortInRingOrder(state.Servers.Values).ToList(), state.Leader)
@@ -145,7 +145,7 @@ internal sealed class ScoreboardEndpoints(
             CanControlServers = controlServer is not null,
             Medals = ScoreService.Teams.ToDictionary(
                 team => team,
-                team => ScoreService.FormatRow(ScoreService.Medals, rows.GetValueOrDefault(team)).Values
+                team => ScoreService.FormatRow(ScoreService.MedalTypes, rows.GetValueOrDefault(team)).Values
             ),
             Scores = ScoreService.Events.ToDictionary(
                 eventName => eventName,

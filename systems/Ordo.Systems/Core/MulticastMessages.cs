@@ -7,8 +7,8 @@ public sealed record MulticastMessage<T>(LamportTimestamp Timestamp, T Payload);
 /// <summary>States that a member has received a message, and all earlier messages of the same sender.</summary>
 /// <param name="Member">The member that acknowledges.</param>
 /// <param name="Clock">That member's logical clock.</param>
-/// <param name="Message">The timestamp of the acknowledged message.</param>
-public sealed record MulticastAck(int Member, long Clock, LamportTimestamp Message);
+/// <param name="MessageTimestamp">The timestamp of the acknowledged message.</param>
+public sealed record MulticastAck(int Member, long Clock, LamportTimestamp MessageTimestamp);
 
 /// <summary>Everything that a member needs to resume after a restart.</summary>
 /// <typeparam name="T">The application's payload.</typeparam>

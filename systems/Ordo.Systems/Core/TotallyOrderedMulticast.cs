@@ -37,7 +37,7 @@ public sealed class TotallyOrderedMulticast<T>
     );
 
     /// <summary>The time of the latest message of each sender that each member is known to have received.</summary>
-    private readonly Dictionary<(int Member, int Sender), long> _acknowledged = [];
+    private readonly Dictionary<(int Member, int Sender), long> _latestAcknowledgedTimes = [];
 
     /// <summary>Creates a new member, or resumes one from its stored state.</summary>
     /// <param name="members">The numbers of all members, including this one.</param>
@@ -58,7 +58,7 @@ public sealed class TotallyOrderedMulticast<T>
             _holdBackQueue.UnionWith(state.HoldBackQueue);
             foreach (var ack in state.Acks)
             {
-                RecordAck(ack.Member, ack.Message);
+                RecordAck(ack.Member, ack.MessageTimestamp);
             }
         }
     }
@@ -75,7 +75,7 @@ public sealed class TotallyOrderedMulticast<T>
     {
         Clock++;
         var message = new MulticastMessage<T>(new LamportTimestamp(Clock, _self), payload);
-        HoldBack(message);
+        AddToHoldBackQueue(message);
         return message;
     }
 
@@ -87,7 +87,7 @@ public sealed class TotallyOrderedMulticast<T>
         if (!HasAcknowledged(_self, message.Timestamp))
         {
             AdvanceClock(message.Timestamp.Time);
-            HoldBack(message);
+            AddToHoldBackQueue(message);
         }
 
         return new MulticastAck(_self, Clock, message.Timestamp);
@@ -97,10 +97,10 @@ public sealed class TotallyOrderedMulticast<T>
     /// <remarks>The caller checks that it names only members, and that its clock is plausible.</remarks>
     public void ReceiveAck(MulticastAck ack)
     {
-        if (ack.Member != _self && !HasAcknowledged(ack.Member, ack.Message))
+        if (ack.Member != _self && !HasAcknowledged(ack.Member, ack.MessageTimestamp))
         {
             AdvanceClock(ack.Clock);
-            RecordAck(ack.Member, ack.Message);
+            RecordAck(ack.Member, ack.MessageTimestamp);
         }
     }
 
@@ -121,7 +121,7 @@ public sealed class TotallyOrderedMulticast<T>
 
     /// <summary>Returns whether a member is known to have received a message.</summary>
     public bool HasAcknowledged(int member, LamportTimestamp message) =>
-        _acknowledged.GetValueOrDefault((member, message.Sender)) >= message.Time;
+        _latestAcknowledgedTimes.GetValueOrDefault((member, message.Sender)) >= message.Time;
 
     /// <summary>Stops waiting for a member's acknowledgments.</summary>
     /// <remarks>
@@ -139,7 +139,7 @@ public sealed class TotallyOrderedMulticast<T>
     public (IReadOnlyList<MulticastMessage<T>> Messages, IReadOnlyList<MulticastAck> Acks) GetRetransmissions()
     {
         var messages = _holdBackQueue.Where(message => message.Timestamp.Sender == _self);
-        var acks = GetLatestAcks().Where(ack => ack.Member == _self && ack.Message.Sender != _self);
+        var acks = GetLatestAcks().Where(ack => ack.Member == _self && ack.MessageTimestamp.Sender != _self);
         return ([.. messages], [.. acks]);
     }
 
@@ -148,7 +148,7 @@ public sealed class TotallyOrderedMulticast<T>
 
     private void AdvanceClock(long received) => Clock = checked(Math.Max(Clock, received) + 1);
 
-    private void HoldBack(MulticastMessage<T> message)
+    private void AddToHoldBackQueue(MulticastMessage<T> message)
     {
         _holdBackQueue.Add(message);
         RecordAck(message.Timestamp.Sender, message.Timestamp);
@@ -159,12 +159,12 @@ public sealed class TotallyOrderedMulticast<T>
     {
         if (!HasAcknowledged(member, message))
         {
-            _acknowledged[(member, message.Sender)] = message.Time;
+            _latestAcknowledgedTimes[(member, message.Sender)] = message.Time;
         }
     }
 
     private IEnumerable<MulticastAck> GetLatestAcks() =>
-        _acknowledged
+        _latestAcknowledgedTimes
             .OrderBy(entry => entry.Key)
             .Select(entry => new MulticastAck(
                 entry.Key.Member,

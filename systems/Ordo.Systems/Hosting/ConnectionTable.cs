@@ -21,7 +21,7 @@ public sealed class ConnectionTable(int capacity)
     private const int MinCapacity = 16;
 
     private readonly Lock _lock = new();
-    private readonly HashSet<LinkedList<Entry>> _nonEmptyQueues = [];
+    private readonly HashSet<LinkedList<Entry>> _nonEmptyEvictionQueues = [];
     private int _count;
 
     /// <summary>
@@ -37,10 +37,10 @@ public sealed class ConnectionTable(int capacity)
     public static int GetRequiredFileDescriptors(int capacity) =>
         FileDescriptorLimit.ReservedDescriptors + (2 * capacity);
 
-    private void Enqueue(LinkedListNode<Entry> node, LinkedList<Entry> queue)
+    private void AddToEvictionQueue(LinkedListNode<Entry> node, LinkedList<Entry> queue)
     {
         queue.AddLast(node);
-        _nonEmptyQueues.Add(queue);
+        _nonEmptyEvictionQueues.Add(queue);
         _count++;
     }
 
@@ -56,7 +56,7 @@ public sealed class ConnectionTable(int capacity)
         _count--;
         if (queue.Count == 0)
         {
-            _nonEmptyQueues.Remove(queue);
+            _nonEmptyEvictionQueues.Remove(queue);
         }
 
         return true;
@@ -65,27 +65,27 @@ public sealed class ConnectionTable(int capacity)
     /// <summary>The connections of one server.</summary>
     /// <param name="table">The table that this server shares with others.</param>
     /// <param name="maxConnections">How many connections this server may have open.</param>
-    public sealed class Group(ConnectionTable table, int maxConnections)
+    public sealed class ServerConnections(ConnectionTable table, int maxConnections)
     {
-        private readonly LinkedList<Entry> _silent = new();
-        private readonly LinkedList<Entry> _active = new();
+        private readonly LinkedList<Entry> _connectionsWithoutRequest = new();
+        private readonly LinkedList<Entry> _activeConnections = new();
 
         /// <summary>Adds a connection that has just been accepted. If a limit is reached, it closes another.</summary>
         /// <param name="close">Closes the new connection. It may be called on any thread.</param>
         /// <returns>The entry, which the caller disposes when the connection has ended.</returns>
         public Entry Add(Action close)
         {
-            var entry = new Entry(table, _active, close);
+            var entry = new Entry(table, _activeConnections, close);
             Entry? evicted;
             lock (table._lock)
             {
                 evicted = FindEvictionQueue()?.First!.Value;
                 if (evicted is not null)
                 {
-                    table.Remove(evicted.Node);
+                    table.Remove(evicted.ListNode);
                 }
 
-                table.Enqueue(entry.Node, _silent);
+                table.AddToEvictionQueue(entry.ListNode, _connectionsWithoutRequest);
             }
 
             evicted?.Close();
@@ -94,12 +94,14 @@ public sealed class ConnectionTable(int capacity)
 
         private LinkedList<Entry>? FindEvictionQueue()
         {
-            if (_silent.Count + _active.Count >= maxConnections)
+            if (_connectionsWithoutRequest.Count + _activeConnections.Count >= maxConnections)
             {
-                return _silent.Count >= _active.Count ? _silent : _active;
+                return _connectionsWithoutRequest.Count >= _activeConnections.Count
+                    ? _connectionsWithoutRequest
+                    : _activeConnections;
             }
 
-            return table._count >= table.Capacity ? table._nonEmptyQueues.MaxBy(queue => queue.Count) : null;
+            return table._count >= table.Capacity ? table._nonEmptyEvictionQueues.MaxBy(queue => queue.Count) : null;
         }
     }
 
@@ -114,21 +116,21 @@ public sealed class ConnectionTable(int capacity)
             _table = table;
             _activeQueue = activeQueue;
             Close = close;
-            Node = new LinkedListNode<Entry>(this);
+            ListNode = new LinkedListNode<Entry>(this);
         }
 
         internal Action Close { get; }
 
-        internal LinkedListNode<Entry> Node { get; }
+        internal LinkedListNode<Entry> ListNode { get; }
 
         /// <summary>Records that the connection has carried a valid request.</summary>
         public void MarkActive()
         {
             lock (_table._lock)
             {
-                if (_table.Remove(Node))
+                if (_table.Remove(ListNode))
                 {
-                    _table.Enqueue(Node, _activeQueue);
+                    _table.AddToEvictionQueue(ListNode, _activeQueue);
                 }
             }
         }
@@ -137,7 +139,7 @@ public sealed class ConnectionTable(int capacity)
         {
             lock (_table._lock)
             {
-                _table.Remove(Node);
+                _table.Remove(ListNode);
             }
         }
     }

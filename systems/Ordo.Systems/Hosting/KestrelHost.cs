@@ -35,7 +35,7 @@ public sealed class KestrelHost : IAsyncDisposable
     private static readonly TimeSpan KeepAlivePingTimeout = TimeSpan.FromSeconds(20);
 
     private readonly WebApplicationBuilder _builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-    private readonly Dictionary<IPEndPoint, string> _displayNames = [];
+    private readonly Dictionary<IPEndPoint, string> _endpointDisplayNames = [];
     private readonly List<Action<WebApplication>> _routeMappers = [];
     private readonly CancellationTokenSource _stopping = new();
     private readonly TimeSpan _closeTimeout;
@@ -60,10 +60,10 @@ public sealed class KestrelHost : IAsyncDisposable
             console.LogToStandardErrorThreshold = LogLevel.Trace
         );
         _builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.AddServerHeader = false);
-        var connections = new ConnectionTable.Group(ConnectionTable.Shared, maxConnections);
+        var connections = new ConnectionTable.ServerConnections(ConnectionTable.Shared, maxConnections);
         _builder.Services.RemoveAll<IConnectionListenerFactory>();
         _builder.Services.AddSingleton<SocketTransportFactory>();
-        _builder.Services.AddSingleton<IConnectionListenerFactory>(services => new LimitedSocketTransport(
+        _builder.Services.AddSingleton<IConnectionListenerFactory>(services => new ConnectionLimitingTransport(
             services.GetRequiredService<SocketTransportFactory>(),
             connections
         ));
@@ -114,7 +114,7 @@ public sealed class KestrelHost : IAsyncDisposable
     {
         if (
             addresses
-                .Select(address => LocalPorts.Check(address, $"{address}"))
+                .Select(address => LocalPorts.CheckCanListen(address, $"{address}"))
                 .FirstOrDefault(error => error is not null) is
             { } listenError
         )
@@ -124,11 +124,11 @@ public sealed class KestrelHost : IAsyncDisposable
     }
 
     /// <summary>Records a valid request, so that a flood of silent connections does not displace this one.</summary>
-    public static void MarkActive(ConnectionContext connection) =>
+    public static void MarkConnectionActive(ConnectionContext connection) =>
         connection.Features.Get<ConnectionTable.Entry>()!.MarkActive();
 
     /// <summary>A port on which a function serves each connection.</summary>
-    /// <remarks>The function calls <see cref="MarkActive"/> for each valid request.</remarks>
+    /// <remarks>The function calls <see cref="MarkConnectionActive"/> for each valid request.</remarks>
     /// <param name="displayName">The address as messages name it; null for the address itself.</param>
     public void ListenTcp(IPEndPoint address, ConnectionDelegate handler, string? displayName = null) =>
         Listen(address, displayName, listen => listen.Use(_ => handler));
@@ -225,14 +225,14 @@ public sealed class KestrelHost : IAsyncDisposable
 
     private void Listen(IPEndPoint address, string? displayName, Action<ListenOptions> configure)
     {
-        _displayNames[address] = displayName ?? $"{address}";
+        _endpointDisplayNames[address] = displayName ?? $"{address}";
         _builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(address, configure));
     }
 
     private ListenException ToListenException(Exception failure)
     {
-        return _displayNames
-            .Select(port => LocalPorts.Check(port.Key, port.Value))
+        return _endpointDisplayNames
+            .Select(port => LocalPorts.CheckCanListen(port.Key, port.Value))
             .FirstOrDefault(error => error is not null)
             ?? new ListenException(
                 $"{failure.GetBaseException().Message.TrimEnd('.')}: try again, or choose another port."

@@ -28,14 +28,14 @@ internal static class ReceiveCommand
     {
         MaxQueuedLines = 65_536,
         DropNewest = true,
-        FormatDropNotice = JsonReceiverReporter.FormatDropNotice,
+        FormatDropNotice = JsonReceiverReporter.FormatDroppedLinesNotice,
         CloseTimeout = TimeSpan.FromSeconds(5),
     };
 
     /// <summary>The others are for looking at: of those that nobody reads in time the latest are kept.</summary>
     private static readonly LinePrinterOptions TextPrinterOptions = new()
     {
-        FormatDropNotice = TextReceiverReporter.FormatDropNotice,
+        FormatDropNotice = TextReceiverReporter.FormatDroppedLinesNotice,
     };
 
     public static CliCommand Create()
@@ -126,7 +126,7 @@ internal static class ReceiveCommand
                 var inboxOptions = new InboxOptions(parseResult.GetRequiredValue(directory))
                 {
                     Overwrite = parseResult.GetValue(overwrite),
-                    AllowHidden = parseResult.GetValue(hidden),
+                    AllowHiddenFiles = parseResult.GetValue(hidden),
                     MaxFileSize = parseResult.GetValue(maxSize) ?? long.MaxValue,
                     Fsync = parseResult.GetValue(fsync),
                 };
@@ -134,13 +134,13 @@ internal static class ReceiveCommand
                 {
                     MaxSessions = sessionLimit,
                     SupportsFastMode = !parseResult.GetValue(classic),
-                    RequiresKey = key is not null,
+                    RequiresEncryptionKey = key is not null,
                 };
                 return RunAsync(
                     local,
                     inboxOptions,
                     options,
-                    new FastReceiverOptions { Key = key, MaxSessions = sessionLimit },
+                    new FastReceiverOptions { EncryptionKey = key, MaxSessions = sessionLimit },
                     parseResult.GetValue(json)
                 );
             }
@@ -163,7 +163,7 @@ internal static class ReceiveCommand
             ? new JsonReceiverReporter(output.Print, warn)
             : new TextReceiverReporter(output.Print, warn);
         var inbox = OpenInbox(inboxOptions);
-        using var port = SocketHelpers.Listen(() => UdpPort.Open(local), local);
+        using var port = SocketHelpers.OpenListener(() => UdpPort.Open(local), local);
         using var receiver = new FileReceiver(
             port,
             inbox,

@@ -11,7 +11,7 @@ namespace Ordo.Transfer.Commands;
 /// </summary>
 internal static class RelayCommand
 {
-    private const double Percent = 100;
+    private const double PercentScale = 100;
 
     public static CliCommand Create()
     {
@@ -53,11 +53,11 @@ internal static class RelayCommand
                 RunAsync(
                     new RelayOptions(
                         new IPEndPoint(IPAddress.Loopback, parseResult.GetRequiredValue(port)),
-                        SocketHelpers.Resolve(parseResult.GetRequiredValue(server))
+                        SocketHelpers.ResolveEndPoint(parseResult.GetRequiredValue(server))
                     )
                     {
-                        LossProbability = parseResult.GetValue(loss) / Percent,
-                        ReorderProbability = parseResult.GetValue(reorder) / Percent,
+                        LossProbability = parseResult.GetValue(loss) / PercentScale,
+                        ReorderProbability = parseResult.GetValue(reorder) / PercentScale,
                         OneWayDelay = TimeSpan.FromMilliseconds((parseResult.GetValue(roundTrip) ?? 0) / 2.0),
                         BytesPerSecond = parseResult.GetValue(rate) ?? 0,
                     }
@@ -76,7 +76,7 @@ internal static class RelayCommand
             );
         }
 
-        using var relay = SocketHelpers.Listen(() => new UdpRelay(options), options.ListenEndPoint);
+        using var relay = SocketHelpers.OpenListener(() => new UdpRelay(options), options.ListenEndPoint);
         using var signals = new ShutdownSignals(relay.Stop);
         StandardError.WriteLine($"datagrams to {relay.LocalEndPoint} go to {options.ServerEndPoint}; Ctrl-C ends it.");
         await Task.Run(relay.Run);
@@ -99,7 +99,7 @@ internal static class RelayCommand
                 var text = result.Tokens[0].Value;
                 if (
                     double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var percent)
-                    && percent <= Percent
+                    && percent <= PercentScale
                 )
                 {
                     return percent;

@@ -71,7 +71,7 @@ internal static class SendCommand
 
             var options = new FastSendOptions(target.ToString())
             {
-                Key = key,
+                EncryptionKey = key,
                 IdleTimeout = parseResult.GetValue(timeout) ?? FastSendOptions.DefaultIdleTimeout,
             };
             return Run(target, items, parseResult.GetValue(classic), options, parseResult.GetValue(json), stop.Token);
@@ -88,12 +88,12 @@ internal static class SendCommand
         CancellationToken stop
     )
     {
-        var server = SocketHelpers.Resolve(target);
+        var server = SocketHelpers.ResolveEndPoint(target);
         using var port = UdpPort.Open(
             new IPEndPoint(server.AddressFamily == AddressFamily.InterNetwork ? IPAddress.Any : IPAddress.IPv6Any, 0)
         );
         using var console = new SenderConsole(showClassicOutput: !json);
-        using var wakeRegistration = stop.Register(port.Wake);
+        using var wakeRegistration = stop.Register(port.InterruptWait);
         var sender = new FileSender(port, server.ToPeer(), target, console, json);
         sender.Run(items, classic, options, stop);
         return 0;

@@ -9,7 +9,7 @@ internal static class SocketHelpers
 {
     /// <summary>The address of a host: of IPv4 when it has one, as the published server listens there.</summary>
     /// <exception cref="CommandException">There is no such host.</exception>
-    public static IPEndPoint Resolve(HostAndPort target)
+    public static IPEndPoint ResolveEndPoint(HostAndPort target)
     {
         try
         {
@@ -26,7 +26,7 @@ internal static class SocketHelpers
 
     /// <summary>Opens what listens on a port.</summary>
     /// <exception cref="CommandException">The port is taken, or is none of this machine.</exception>
-    public static T Listen<T>(Func<T> open, IPEndPoint local)
+    public static T OpenListener<T>(Func<T> open, IPEndPoint local)
     {
         try
         {

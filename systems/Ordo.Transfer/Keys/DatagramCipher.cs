@@ -21,22 +21,22 @@ internal sealed class DatagramCipher : IDisposable
 
     private DatagramCipher(AesGcm? aesGcm) => _aesGcm = aesGcm;
 
-    public int Overhead => _aesGcm is null ? 0 : TagSize;
+    public int OverheadBytes => _aesGcm is null ? 0 : TagSize;
 
     /// <summary>For the greeting of a sender, whose nonce alone is known.</summary>
     public static DatagramCipher ForHandshake(TransferKey? key, Nonce senderNonce) =>
-        Derive(key, senderNonce, default, "ordo transfer 1 hello"u8);
+        CreateWithDerivedKey(key, senderNonce, default, "ordo transfer 1 hello"u8);
 
     /// <summary>For what the sender of a session sends.</summary>
     public static DatagramCipher ForSender(TransferKey? key, Nonce senderNonce, Nonce receiverNonce) =>
-        Derive(key, senderNonce, receiverNonce, "ordo transfer 1 sender"u8);
+        CreateWithDerivedKey(key, senderNonce, receiverNonce, "ordo transfer 1 sender"u8);
 
     /// <summary>For what the receiver of a session sends.</summary>
     public static DatagramCipher ForReceiver(TransferKey? key, Nonce senderNonce, Nonce receiverNonce) =>
-        Derive(key, senderNonce, receiverNonce, "ordo transfer 1 receiver"u8);
+        CreateWithDerivedKey(key, senderNonce, receiverNonce, "ordo transfer 1 receiver"u8);
 
     /// <summary>Seals a datagram in its place.</summary>
-    /// <param name="datagram">The whole of it, with <see cref="Overhead"/> bytes of room at its end.</param>
+    /// <param name="datagram">The whole of it, with <see cref="OverheadBytes"/> bytes of room at its end.</param>
     public void Encrypt(Span<byte> datagram, int bodyOffset, ulong packetNumber)
     {
         if (_aesGcm is not null)
@@ -99,7 +99,7 @@ internal sealed class DatagramCipher : IDisposable
 
     public void Dispose() => _aesGcm?.Dispose();
 
-    private static DatagramCipher Derive(
+    private static DatagramCipher CreateWithDerivedKey(
         TransferKey? key,
         Nonce senderNonce,
         Nonce receiverNonce,
@@ -115,7 +115,7 @@ internal sealed class DatagramCipher : IDisposable
         senderNonce.Write(salt);
         receiverNonce.Write(salt[Nonce.Size..]);
         Span<byte> bytes = stackalloc byte[KeySize];
-        key.Derive(salt, label, bytes);
+        key.DeriveSubkey(salt, label, bytes);
         return new DatagramCipher(new AesGcm(bytes, TagSize));
     }
 

@@ -48,6 +48,6 @@ internal sealed class TransferKey
 
     /// <summary>A key for one use.</summary>
     /// <param name="salt">What makes it like no other: nonces.</param>
-    public void Derive(ReadOnlySpan<byte> salt, ReadOnlySpan<byte> label, Span<byte> key) =>
+    public void DeriveSubkey(ReadOnlySpan<byte> salt, ReadOnlySpan<byte> label, Span<byte> key) =>
         HKDF.DeriveKey(HashAlgorithmName.SHA256, _secret, key, salt, label);
 }

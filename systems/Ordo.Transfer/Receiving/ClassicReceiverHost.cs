@@ -20,7 +20,7 @@ internal sealed class ClassicReceiverHost : IClassicReceiverEffects, IDisposable
     private static readonly TimeSpan MinEmptyFileInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>So much room is set aside at a time.</summary>
-    private const long ReservationIncrement = 1 << 20;
+    private const long DiskReservationIncrement = 1 << 20;
 
     private readonly UdpPort _port;
     private readonly Inbox _inbox;
@@ -35,7 +35,7 @@ internal sealed class ClassicReceiverHost : IClassicReceiverEffects, IDisposable
     public ClassicReceiverHost(UdpPort port, Inbox inbox, IReceiverReporter reporter, ClassicReceiverOptions options)
     {
         (_port, _inbox, _reporter, _supportsFastMode) = (port, inbox, reporter, options.SupportsFastMode);
-        _writer = new BackgroundFileWriter(inbox, port.Wake);
+        _writer = new BackgroundFileWriter(inbox, port.InterruptWait);
         StateMachine = new ClassicReceiver(options, this);
     }
 
@@ -50,11 +50,11 @@ internal sealed class ClassicReceiverHost : IClassicReceiverEffects, IDisposable
                 continue; // Given up meanwhile.
             }
 
-            _inbox.Release(file.ReservedBytes);
+            _inbox.ReleaseDiskSpace(file.ReservedBytes);
             if (result.Name is { } name)
             {
                 _reporter.OnFileStored(file.Peer, file.Name, name, file.Size, isFastMode: false);
-                StateMachine.OnStored(now, result.SessionId);
+                StateMachine.OnFileStored(now, result.SessionId);
             }
             else
             {
@@ -76,13 +76,14 @@ internal sealed class ClassicReceiverHost : IClassicReceiverEffects, IDisposable
     /// </summary>
     public void RemoveStalePartialFiles() => _writer.RemoveStalePartialFiles();
 
-    public void Send(Peer to, ReadOnlySpan<byte> datagram) => datagram.CopyTo(_port.GetSendBuffer(datagram.Length, to));
+    public void SendDatagram(Peer to, ReadOnlySpan<byte> datagram) =>
+        datagram.CopyTo(_port.GetSendBuffer(datagram.Length, to));
 
     public bool TryBeginFile(long sessionId, Peer from, ClassicStartMessage start)
     {
         if (
-            !FileNameValidator.TryGetFileName(start.Name, out var name, out var error, _inbox.AllowHidden)
-            || !_inbox.TryReserve(start.TotalSize, out error)
+            !FileNameValidator.TryGetFileName(start.Name, out var name, out var error, _inbox.AllowHiddenFiles)
+            || !_inbox.TryReserveDiskSpace(start.TotalSize, out error)
         )
         {
             // A sender that goes on in the fast mode hears it there, and so does whoever reads these lines.
@@ -98,8 +99,8 @@ internal sealed class ClassicReceiverHost : IClassicReceiverEffects, IDisposable
         }
 
         // There is room now; it is set aside as bytes come, since a start costs nothing, and anybody can forge it.
-        _inbox.Release(start.TotalSize);
-        if ((start.TotalSize == 0 && MonotonicClock.Now < _nextEmptyFileAt) || !_writer.TryBegin(sessionId, name))
+        _inbox.ReleaseDiskSpace(start.TotalSize);
+        if ((start.TotalSize == 0 && MonotonicClock.Now < _nextEmptyFileAt) || !_writer.TryBeginFile(sessionId, name))
         {
             return false; // The client repeats its start.
         }
@@ -109,13 +110,14 @@ internal sealed class ClassicReceiverHost : IClassicReceiverEffects, IDisposable
         return true;
     }
 
-    public bool TryWrite(long sessionId, ReadOnlySpan<byte> bytes)
+    public bool TryWriteFileData(long sessionId, ReadOnlySpan<byte> bytes)
     {
         var file = _files[sessionId];
         if (file.ReservedBytes < bytes.Length)
         {
-            var additionalBytes = Math.Min(ReservationIncrement, file.Size - file.WrittenBytes) - file.ReservedBytes;
-            if (!_inbox.TryReserve(additionalBytes, out var error))
+            var additionalBytes =
+                Math.Min(DiskReservationIncrement, file.Size - file.WrittenBytes) - file.ReservedBytes;
+            if (!_inbox.TryReserveDiskSpace(additionalBytes, out var error))
             {
                 WarnThrottled($"'{file.Name}' from {FormatPeer(file.Peer)} stands still: {error}.");
                 return false;
@@ -131,18 +133,18 @@ internal sealed class ClassicReceiverHost : IClassicReceiverEffects, IDisposable
 
         file.ReservedBytes -= bytes.Length;
         file.WrittenBytes += bytes.Length;
-        _inbox.Release(bytes.Length);
+        _inbox.ReleaseDiskSpace(bytes.Length);
         return true;
     }
 
-    public void FinishFile(long sessionId) => _writer.Finish(sessionId, _files[sessionId].Name);
+    public void FinishFile(long sessionId) => _writer.FinishFile(sessionId, _files[sessionId].Name);
 
     public void DiscardFile(long sessionId)
     {
         if (_files.Remove(sessionId, out var file))
         {
-            _inbox.Release(file.ReservedBytes);
-            _writer.Discard(sessionId);
+            _inbox.ReleaseDiskSpace(file.ReservedBytes);
+            _writer.DiscardFile(sessionId);
         }
     }
 

@@ -14,8 +14,8 @@ internal sealed class FileReceiver : IDisposable
     private static readonly TimeSpan CleanupInterval = TimeSpan.FromHours(1);
 
     private readonly UdpPort _port;
-    private readonly ClassicReceiverHost _classic;
-    private readonly FastReceiver? _fast;
+    private readonly ClassicReceiverHost _classicReceiver;
+    private readonly FastReceiver? _fastReceiver;
     private Instant _nextCleanupAt = MonotonicClock.Now + CleanupInterval;
     private volatile bool _isStopped;
 
@@ -30,8 +30,8 @@ internal sealed class FileReceiver : IDisposable
         FastReceiver? fast = null
     )
     {
-        (_port, _fast) = (port, fast);
-        _classic = new ClassicReceiverHost(port, inbox, reporter, options);
+        (_port, _fastReceiver) = (port, fast);
+        _classicReceiver = new ClassicReceiverHost(port, inbox, reporter, options);
         reporter.OnReady();
     }
 
@@ -40,8 +40,11 @@ internal sealed class FileReceiver : IDisposable
     {
         while (!_isStopped)
         {
-            var deadline = Instant.Min(_classic.StateMachine.Deadline, _fast?.Deadline ?? Instant.DistantFuture);
-            _port.Wait(MonotonicClock.MicrosecondsUntil(Instant.Min(deadline, _nextCleanupAt)));
+            var deadline = Instant.Min(
+                _classicReceiver.StateMachine.Deadline,
+                _fastReceiver?.Deadline ?? Instant.DistantFuture
+            );
+            _port.WaitForDatagrams(MonotonicClock.MicrosecondsUntil(Instant.Min(deadline, _nextCleanupAt)));
             Step(MonotonicClock.Now);
         }
     }
@@ -50,18 +53,18 @@ internal sealed class FileReceiver : IDisposable
     public void Stop()
     {
         _isStopped = true;
-        _port.Wake();
+        _port.InterruptWait();
     }
 
     public void Dispose()
     {
-        _fast?.Dispose();
-        _classic.Dispose();
+        _fastReceiver?.Dispose();
+        _classicReceiver.Dispose();
     }
 
     private void Step(Instant now)
     {
-        _classic.ProcessWriteResults(now);
+        _classicReceiver.ProcessWriteResults(now);
         for (int count; !_isStopped && (count = _port.Receive()) > 0; )
         {
             for (var i = 0; i < count; i++)
@@ -83,27 +86,27 @@ internal sealed class FileReceiver : IDisposable
         var datagram = _port.GetReceivedDatagram(index, out var from);
         if (!DatagramHeader.IsFastMode(datagram))
         {
-            _classic.StateMachine.FastSessionCount = _fast?.EstablishedCount ?? 0;
-            _classic.StateMachine.Receive(now, from, datagram);
+            _classicReceiver.StateMachine.FastSessionCount = _fastReceiver?.EstablishedSessionCount ?? 0;
+            _classicReceiver.StateMachine.HandleDatagram(now, from, datagram);
         }
-        else if (_fast is not null)
+        else if (_fastReceiver is not null)
         {
-            if (_fast.Receive(now, from, datagram))
+            if (_fastReceiver.HandleDatagram(now, from, datagram))
             {
-                _classic.StateMachine.HandOffToFastMode(from);
+                _classicReceiver.StateMachine.HandOffToFastMode(from);
             }
         }
     }
 
     private void Tick(Instant now)
     {
-        _classic.ProcessWriteResults(now);
-        _classic.StateMachine.Tick(now);
-        _fast?.Tick(now);
+        _classicReceiver.ProcessWriteResults(now);
+        _classicReceiver.StateMachine.Tick(now);
+        _fastReceiver?.Tick(now);
         if (now >= _nextCleanupAt)
         {
             _nextCleanupAt = now + CleanupInterval;
-            _classic.RemoveStalePartialFiles();
+            _classicReceiver.RemoveStalePartialFiles();
         }
     }
 }

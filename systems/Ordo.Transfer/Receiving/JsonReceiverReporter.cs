@@ -78,7 +78,8 @@ internal sealed class JsonReceiverReporter(Action<string> print, Action<string> 
     }
 
     /// <summary>The line that stands for lines nobody has read in time.</summary>
-    public static string FormatDropNotice(long lines) => JsonText.Serialize(new { @event = "lines-dropped", lines });
+    public static string FormatDroppedLinesNotice(long lines) =>
+        JsonText.Serialize(new { @event = "lines-dropped", lines });
 
     private static string GetEventName(FileFailureKind kind) =>
         kind switch

@@ -9,7 +9,7 @@ namespace Ordo.Transfer.Receiving;
 /// <summary>Prints what a receiver tells, in the lines of the published server.</summary>
 internal sealed class TextReceiverReporter(Action<string> print, Action<string> warn) : IReceiverReporter
 {
-    public void OnReady() => print(ClassicServerMessages.Ready);
+    public void OnReady() => print(ClassicServerConsoleText.Ready);
 
     public void OnClassicEvent(ClassicSessionEvent sessionEvent, Peer from, ClassicStartMessage start, long received)
     {
@@ -17,19 +17,19 @@ internal sealed class TextReceiverReporter(Action<string> print, Action<string> 
         {
             case ClassicSessionEvent.Started:
                 Print(
-                    ClassicServerMessages.FormatStarted(from),
-                    ClassicServerMessages.FormatFileName(start.Name),
-                    ClassicServerMessages.FormatTotalSize(start.TotalSize)
+                    ClassicServerConsoleText.FormatStarted(from),
+                    ClassicServerConsoleText.FormatFileName(start.Name),
+                    ClassicServerConsoleText.FormatTotalSize(start.TotalSize)
                 );
                 break;
             case ClassicSessionEvent.Duplicate:
-                print(ClassicServerMessages.Duplicate);
+                print(ClassicServerConsoleText.DuplicateReceived);
                 break;
             case ClassicSessionEvent.Progress:
-                print(ClassicServerMessages.FormatProgress(received, start.TotalSize));
+                print(ClassicServerConsoleText.FormatProgress(received, start.TotalSize));
                 break;
             case ClassicSessionEvent.TimedOut:
-                print(ClassicServerMessages.FormatTimedOut(from));
+                print(ClassicServerConsoleText.FormatTimedOut(from));
                 break;
             default:
                 Warn(
@@ -57,12 +57,12 @@ internal sealed class TextReceiverReporter(Action<string> print, Action<string> 
         }
         else if (name == requestedName)
         {
-            print(ClassicServerMessages.Complete);
+            print(ClassicServerConsoleText.DownloadComplete);
         }
         else
         {
             Print(
-                ClassicServerMessages.Complete,
+                ClassicServerConsoleText.DownloadComplete,
                 $"'{LineSanitizer.Sanitize(requestedName)}' is there already: the new file is '{LineSanitizer.Sanitize(name)}'."
             );
         }
@@ -77,7 +77,7 @@ internal sealed class TextReceiverReporter(Action<string> print, Action<string> 
     }
 
     /// <summary>The line that stands for lines nobody has read in time.</summary>
-    public static string FormatDropNotice(long lines) =>
+    public static string FormatDroppedLinesNotice(long lines) =>
         string.Create(
             CultureInfo.InvariantCulture,
             $"ordo: {lines} lines before were left out, since nobody read them in time."

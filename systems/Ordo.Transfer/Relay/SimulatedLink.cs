@@ -18,7 +18,7 @@ internal sealed class SimulatedLink(RelayOptions options, SeededRandom random)
     /// <summary>When the copies of a datagram leave: none when it is lost.</summary>
     /// <param name="departures">Gets the times; it has room for two.</param>
     /// <returns>How many there are.</returns>
-    public int ScheduleDepartures(int size, Instant now, Span<Instant> departures)
+    public int ComputeDeliveryTimes(int size, Instant now, Span<Instant> departures)
     {
         if (
             size > MaxDatagramSize

@@ -21,12 +21,12 @@ internal sealed class UdpRelay : IDisposable
     /// <summary>Datagrams that are held at once; more are lost, as in a router.</summary>
     private const int MaxDelayedDatagrams = 200_000;
 
-    private static readonly TimeSpan IdleThreshold = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan BusyPollDuration = TimeSpan.FromSeconds(2);
 
     private readonly RelayOptions _options;
     private readonly UdpPort _listenPort;
     private readonly Dictionary<Peer, Client> _clients = [];
-    private readonly PriorityQueue<DelayedDatagram, (long DueAt, long Sequence)> _delayed = new();
+    private readonly PriorityQueue<DelayedDatagram, (long DueAt, long Sequence)> _delayedDatagrams = new();
     private readonly SimulatedLink _uplink;
     private readonly SimulatedLink _downlink;
     private readonly IPEndPoint _anyEndPoint;
@@ -71,7 +71,7 @@ internal sealed class UdpRelay : IDisposable
             SendDueDatagrams(MonotonicClock.Now);
             if (count == 0)
             {
-                Wait();
+                WaitForDatagrams();
             }
             else
             {
@@ -84,7 +84,7 @@ internal sealed class UdpRelay : IDisposable
     public void Stop()
     {
         _isStopped = true;
-        _listenPort.Wake();
+        _listenPort.InterruptWait();
     }
 
     public void Dispose()
@@ -97,16 +97,17 @@ internal sealed class UdpRelay : IDisposable
     }
 
     /// <summary>Waits at the front; the ports of the clients are looked at often enough while there are any.</summary>
-    private void Wait()
+    private void WaitForDatagrams()
     {
         // As long as datagrams come, those of the server wait no longer than a wake-up takes.
         const long BusyPollMicroseconds = 50;
         const long IdlePollMicroseconds = 5_000;
-        var poll = MonotonicClock.Now - _lastActivityAt < IdleThreshold ? BusyPollMicroseconds : IdlePollMicroseconds;
-        var next = _delayed.TryPeek(out _, out var first)
+        var poll =
+            MonotonicClock.Now - _lastActivityAt < BusyPollDuration ? BusyPollMicroseconds : IdlePollMicroseconds;
+        var next = _delayedDatagrams.TryPeek(out _, out var first)
             ? Math.Max(0, first.DueAt - MonotonicClock.Now.Microseconds)
             : long.MaxValue;
-        _listenPort.Wait(_clients.Count == 0 ? -1 : Math.Min(next, poll));
+        _listenPort.WaitForDatagrams(_clients.Count == 0 ? -1 : Math.Min(next, poll));
     }
 
     private int ReceiveFromClients(Instant now)
@@ -168,7 +169,7 @@ internal sealed class UdpRelay : IDisposable
     private void Forward(SimulatedLink link, ReadOnlySpan<byte> datagram, UdpPort port, Peer to, Instant now)
     {
         Span<Instant> departures = stackalloc Instant[2];
-        var copies = link.ScheduleDepartures(datagram.Length, now, departures);
+        var copies = link.ComputeDeliveryTimes(datagram.Length, now, departures);
         DroppedCount += copies == 0 ? 1 : 0;
         for (var i = 0; i < copies; i++)
         {
@@ -177,11 +178,11 @@ internal sealed class UdpRelay : IDisposable
                 datagram.CopyTo(port.GetSendBuffer(datagram.Length, to));
                 ForwardedCount++;
             }
-            else if (_delayed.Count < MaxDelayedDatagrams)
+            else if (_delayedDatagrams.Count < MaxDelayedDatagrams)
             {
                 var bytes = ArrayPool<byte>.Shared.Rent(datagram.Length);
                 datagram.CopyTo(bytes);
-                _delayed.Enqueue(
+                _delayedDatagrams.Enqueue(
                     new DelayedDatagram(port, to, bytes, datagram.Length),
                     (departures[i].Microseconds, _nextSequence++)
                 );
@@ -191,9 +192,9 @@ internal sealed class UdpRelay : IDisposable
 
     private void SendDueDatagrams(Instant now)
     {
-        while (_delayed.TryPeek(out var delayed, out var priority) && priority.DueAt <= now.Microseconds)
+        while (_delayedDatagrams.TryPeek(out var delayed, out var priority) && priority.DueAt <= now.Microseconds)
         {
-            _delayed.Dequeue();
+            _delayedDatagrams.Dequeue();
             delayed.Bytes.AsSpan(0, delayed.Size).CopyTo(delayed.Port.GetSendBuffer(delayed.Size, delayed.To));
             ArrayPool<byte>.Shared.Return(delayed.Bytes);
             ForwardedCount++;

@@ -53,11 +53,11 @@ internal sealed class ClassicBatchSender(
     /// The server does not answer, so that there is no sense in trying the next.
     /// </exception>
     /// <exception cref="OperationCanceledException">It was ended.</exception>
-    public ClassicSenderAction? Send(SendItem item, bool supportsFastMode, CancellationToken stop)
+    public ClassicSenderAction? SendFile(SendItem item, bool supportsFastMode, CancellationToken stop)
     {
         try
         {
-            using var file = SourceFile.Open(item.Path);
+            using var file = SourceFile.Open(item.LocalPath);
             var startedAt = MonotonicClock.Now;
             var outcome = new ClassicSendLoop(port, server, console).Run(
                 file,
@@ -87,14 +87,14 @@ internal sealed class ClassicBatchSender(
         if (outcome == ClassicSenderAction.BufferTooSmall)
         {
             throw new CommandException(
-                $"{address} takes datagrams so small that no byte of a file fits in: '{item.Path}' is not sent."
+                $"{address} takes datagrams so small that no byte of a file fits in: '{item.LocalPath}' is not sent."
             );
         }
 
         if (outcome == ClassicSenderAction.TimedOut)
         {
             var error =
-                $"{address} does not answer: is the receiver started, the port right, and the file one that it may take? '{item.Path}' is not sent.";
+                $"{address} does not answer: is the receiver started, the port right, and the file one that it may take? '{item.LocalPath}' is not sent.";
             if (--_remainingTimeouts < 0)
             {
                 throw new CommandException(error);
@@ -107,7 +107,7 @@ internal sealed class ClassicBatchSender(
         if (file.HasGrown)
         {
             StandardError.WriteLine(
-                $"'{item.Path}' grew while it was sent: the other side has its first {file.Length} bytes."
+                $"'{item.LocalPath}' grew while it was sent: the other side has its first {file.Length} bytes."
             );
         }
 

@@ -19,13 +19,13 @@ internal sealed class ClassicSendLoop(UdpPort port, Peer server, ISenderReporter
     public ClassicSenderAction Run(SourceFile file, string name, bool supportsFastMode, CancellationToken stop)
     {
         var sender = new ClassicSender(server, name, file.Length, supportsFastMode);
-        reporter.WriteClassicLine(ClassicClientMessages.Starting);
-        var action = Execute(sender, sender.Begin(MonotonicClock.Now), file);
+        reporter.WriteClassicStatusLine(ClassicClientConsoleText.Starting);
+        var action = ExecuteAction(sender, sender.SendStartMessage(MonotonicClock.Now), file);
         while (action == ClassicSenderAction.Wait)
         {
             stop.ThrowIfCancellationRequested();
-            port.Wait(MonotonicClock.MicrosecondsUntil(sender.Deadline));
-            action = Receive(sender, file, name);
+            port.WaitForDatagrams(MonotonicClock.MicrosecondsUntil(sender.Deadline));
+            action = ReceiveAcks(sender, file, name);
             if (action == ClassicSenderAction.Wait)
             {
                 action = Tick(sender, file);
@@ -34,7 +34,7 @@ internal sealed class ClassicSendLoop(UdpPort port, Peer server, ISenderReporter
 
         if (action == ClassicSenderAction.Done)
         {
-            reporter.WriteClassicLine(ClassicClientMessages.Done);
+            reporter.WriteClassicStatusLine(ClassicClientConsoleText.TransferComplete);
         }
 
         return action;
@@ -42,7 +42,7 @@ internal sealed class ClassicSendLoop(UdpPort port, Peer server, ISenderReporter
 
     /// <summary>Does what the machine wants done.</summary>
     /// <returns><see cref="ClassicSenderAction.Wait"/>, or a step that ends the transfer.</returns>
-    private ClassicSenderAction Execute(ClassicSender sender, ClassicSenderAction action, SourceFile file)
+    private ClassicSenderAction ExecuteAction(ClassicSender sender, ClassicSenderAction action, SourceFile file)
     {
         if (action == ClassicSenderAction.ReadFile)
         {
@@ -57,35 +57,35 @@ internal sealed class ClassicSendLoop(UdpPort port, Peer server, ISenderReporter
 
         sender.PendingDatagram.CopyTo(port.GetSendBuffer(sender.PendingDatagram.Length, server));
         port.Flush();
-        if (!sender.IsStarted)
+        if (!sender.IsStartAcknowledged)
         {
-            reporter.WriteClassicLine(ClassicClientMessages.StartSent);
+            reporter.WriteClassicStatusLine(ClassicClientConsoleText.StartSent);
         }
 
         return ClassicSenderAction.Wait;
     }
 
-    private ClassicSenderAction Receive(ClassicSender sender, SourceFile file, string name)
+    private ClassicSenderAction ReceiveAcks(ClassicSender sender, SourceFile file, string name)
     {
         var count = port.Receive();
         for (var i = 0; i < count; i++)
         {
             var datagram = port.GetReceivedDatagram(i, out var from);
-            var wasStarted = sender.IsStarted;
-            var action = sender.Receive(from, datagram);
+            var wasStarted = sender.IsStartAcknowledged;
+            var action = sender.HandleDatagram(from, datagram);
             if (action == ClassicSenderAction.Wait)
             {
                 continue;
             }
 
-            reporter.WriteClassicLine(Encoding.ASCII.GetString(datagram));
-            if (sender.IsStarted && !wasStarted)
+            reporter.WriteClassicStatusLine(Encoding.ASCII.GetString(datagram));
+            if (sender.IsStartAcknowledged && !wasStarted)
             {
-                reporter.WriteClassicLine(ClassicClientMessages.Sending);
+                reporter.WriteClassicStatusLine(ClassicClientConsoleText.Sending);
             }
 
             reporter.ReportProgress(name, sender.AckedBytes, file.Length);
-            if (Execute(sender, action, file) is var next and not ClassicSenderAction.Wait)
+            if (ExecuteAction(sender, action, file) is var next and not ClassicSenderAction.Wait)
             {
                 return next;
             }
@@ -103,11 +103,11 @@ internal sealed class ClassicSendLoop(UdpPort port, Peer server, ISenderReporter
         }
 
         // The timeout line announces a retry, so it is not printed after the last attempt.
-        reporter.WriteClassicLine(
+        reporter.WriteClassicStatusLine(
             action == ClassicSenderAction.TimedOut
-                ? ClassicClientMessages.RetriesExhausted
-                : ClassicClientMessages.Timeout
+                ? ClassicClientConsoleText.RetriesExhausted
+                : ClassicClientConsoleText.TimeoutRetrying
         );
-        return Execute(sender, action, file);
+        return ExecuteAction(sender, action, file);
     }
 }

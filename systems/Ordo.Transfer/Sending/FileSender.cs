@@ -29,7 +29,7 @@ internal sealed class FileSender(UdpPort port, Peer server, HostAndPort address,
             {
                 SendClassic(items, stop);
             }
-            else if (options.Key is not null)
+            else if (options.EncryptionKey is not null)
             {
                 SendFast(items, options, stop);
             }
@@ -51,7 +51,7 @@ internal sealed class FileSender(UdpPort port, Peer server, HostAndPort address,
             );
         }
 
-        _report.Complete();
+        _report.ReportErrorsAndThrowIfAny();
     }
 
     private void SendClassic(IReadOnlyList<SendItem> items, CancellationToken stop)
@@ -59,7 +59,7 @@ internal sealed class FileSender(UdpPort port, Peer server, HostAndPort address,
         if (items.FirstOrDefault(item => item.IsTooLongForClassic) is { } tooLong)
         {
             throw new CommandException(
-                $"'{tooLong.Name}' is too long a name for the classic protocol: give one of at most {SendItem.MaxClassicNameBytes} bytes.",
+                $"'{tooLong.RemoteName}' is too long a name for the classic protocol: give one of at most {SendItem.MaxClassicNameBytes} bytes.",
                 CommandException.UsageExitCode
             );
         }
@@ -68,7 +68,7 @@ internal sealed class FileSender(UdpPort port, Peer server, HostAndPort address,
         var classic = CreateClassicSender();
         foreach (var item in items)
         {
-            classic.Send(item, supportsFastMode: false, stop);
+            classic.SendFile(item, supportsFastMode: false, stop);
         }
     }
 
@@ -82,7 +82,7 @@ internal sealed class FileSender(UdpPort port, Peer server, HostAndPort address,
         ClassicSenderAction? outcome = null;
         while (outcome is null && next < items.Count)
         {
-            outcome = classic.Send(items[next++], supportsFastMode: true, stop);
+            outcome = classic.SendFile(items[next++], supportsFastMode: true, stop);
         }
 
         if (outcome == ClassicSenderAction.UpgradeToFastMode)
@@ -95,7 +95,7 @@ internal sealed class FileSender(UdpPort port, Peer server, HostAndPort address,
         ClassicBatchSender.EnsureUniqueNames(items);
         foreach (var item in items.Skip(next))
         {
-            classic.Send(item, supportsFastMode: false, stop);
+            classic.SendFile(item, supportsFastMode: false, stop);
         }
     }
 

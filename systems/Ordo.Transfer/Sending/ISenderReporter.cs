@@ -4,7 +4,7 @@ namespace Ordo.Transfer.Sending;
 internal interface ISenderReporter
 {
     /// <summary>A line of the published client.</summary>
-    void WriteClassicLine(string line);
+    void WriteClassicStatusLine(string line);
 
     void ReportProgress(string name, long ackedBytes, long size);
 }

@@ -5,11 +5,11 @@ using Ordo.Transfer.Core.Names;
 namespace Ordo.Transfer.Sending;
 
 /// <summary>A file that is to be sent.</summary>
-/// <param name="Name">
+/// <param name="RemoteName">
 /// What the other side is to call it: a name, or a path with <c>/</c> when it comes from a folder.
 /// </param>
 /// <param name="IsFromFolder">Whether it comes from a folder.</param>
-internal sealed record SendItem(string Path, string Name, bool IsFromFolder = false)
+internal sealed record SendItem(string LocalPath, string RemoteName, bool IsFromFolder = false)
 {
     /// <summary>
     /// The longest name of the classic protocol, in bytes: two of the longest numbers leave so much room in a start.
@@ -17,13 +17,13 @@ internal sealed record SendItem(string Path, string Name, bool IsFromFolder = fa
     public const int MaxClassicNameBytes = ClassicCodec.MaxHeaderSize - ClassicCodec.MaxAckSize;
 
     /// <summary>Whether the name the user wrote is too long for the classic protocol.</summary>
-    public bool IsTooLongForClassic => !IsFromFolder && Encoding.UTF8.GetByteCount(Name) > MaxClassicNameBytes;
+    public bool IsTooLongForClassic => !IsFromFolder && Encoding.UTF8.GetByteCount(RemoteName) > MaxClassicNameBytes;
 
     /// <summary>
     /// Its name in the classic protocol, which knows no folders: the last component of one from a folder, or too long.
     /// </summary>
     public string ClassicName =>
         IsFromFolder || IsTooLongForClassic
-            ? Name[(Name.AsSpan().LastIndexOfAny(FileNameValidator.Separators) + 1)..]
-            : Name;
+            ? RemoteName[(RemoteName.AsSpan().LastIndexOfAny(FileNameValidator.Separators) + 1)..]
+            : RemoteName;
 }

@@ -20,7 +20,7 @@ internal static class SendItemCollector
     public static IReadOnlyList<SendItem> FromArguments(
         IReadOnlyList<string> arguments,
         bool all,
-        int maxFiles = FileOffer.MaxFiles
+        int maxFiles = FileOffer.MaxFilesPerSession
     )
     {
         if (arguments.FirstOrDefault(argument => argument is ['-', _, ..]) is { } option)
@@ -128,10 +128,10 @@ internal static class SendItemCollector
 
     private static void EnsureValidName(SendItem item)
     {
-        if (!PathValidator.TrySplit(item.Name, out _, out var error, allowHidden: true))
+        if (!PathValidator.TrySplit(item.RemoteName, out _, out var error, allowHidden: true))
         {
             throw new CommandException(
-                $"'{item.Path}' cannot be sent as '{item.Name}': {error}.",
+                $"'{item.LocalPath}' cannot be sent as '{item.RemoteName}': {error}.",
                 CommandException.UsageExitCode
             );
         }

@@ -10,9 +10,9 @@ namespace Ordo.Transfer.Sending;
 internal sealed class SendReport(SenderConsole console, bool json)
 {
     private readonly List<(SendItem Item, string Line)> _errors = [];
-    private readonly HashSet<SendItem> _stored = new(ReferenceEqualityComparer.Instance);
+    private readonly HashSet<SendItem> _storedItems = new(ReferenceEqualityComparer.Instance);
 
-    public int StoredCount => _stored.Count;
+    public int StoredCount => _storedItems.Count;
 
     /// <summary>Keeps the line about a file that is not sent, until the end.</summary>
     public void AddError(SendItem item, string line) => _errors.Add((item, line));
@@ -23,7 +23,7 @@ internal sealed class SendReport(SenderConsole console, bool json)
     /// <summary>A file has arrived by the classic protocol, whose lines have told people so.</summary>
     public void ReportClassicStored(SendItem item, long size, Instant startedAt)
     {
-        _stored.Add(item);
+        _storedItems.Add(item);
         if (json)
         {
             PrintJsonResult(item, item.ClassicName, size, startedAt, "classic");
@@ -37,15 +37,15 @@ internal sealed class SendReport(SenderConsole console, bool json)
         {
             if (results.GetError(i) is { } error)
             {
-                AddError(items[i], $"'{items[i].Path}' is not sent: {error}");
+                AddError(items[i], $"'{items[i].LocalPath}' is not sent: {error}");
             }
             else if (results.GetStoredName(i) is { } name)
             {
-                ReportFastStored(items[i], NormalizeSeparators(name), results.GetSize(i), startedAt);
+                ReportFastStored(items[i], NormalizeSeparators(name), results.GetFileSize(i), startedAt);
             }
-            else if (results.IsFinished)
+            else if (results.HasSessionEnded)
             {
-                AddError(items[i], $"the receiver does not say what became of '{items[i].Path}': send it again.");
+                AddError(items[i], $"the receiver does not say what became of '{items[i].LocalPath}': send it again.");
             }
         }
     }
@@ -59,7 +59,7 @@ internal sealed class SendReport(SenderConsole console, bool json)
         PrintJsonErrors();
         var reported = _errors
             .Select(error => error.Item)
-            .Concat(_stored)
+            .Concat(_storedItems)
             .ToHashSet(ReferenceEqualityComparer.Instance);
         foreach (var item in items.Where(item => json && !reported.Contains(item)))
         {
@@ -71,7 +71,7 @@ internal sealed class SendReport(SenderConsole console, bool json)
     /// <exception cref="CommandException">
     /// There are problems: the last of them is its line, those before it are told.
     /// </exception>
-    public void Complete()
+    public void ReportErrorsAndThrowIfAny()
     {
         if (_errors.Count > 0)
         {
@@ -83,17 +83,19 @@ internal sealed class SendReport(SenderConsole console, bool json)
 
     private void ReportFastStored(SendItem item, string name, long size, Instant startedAt)
     {
-        _stored.Add(item);
+        _storedItems.Add(item);
         if (json)
         {
             PrintJsonResult(item, name, size, startedAt, "fast");
             return;
         }
 
-        console.WriteLine($"'{item.Path}' is stored as '{name}'.");
-        if (name != NormalizeSeparators(item.Name))
+        console.WriteLine($"'{item.LocalPath}' is stored as '{name}'.");
+        if (name != NormalizeSeparators(item.RemoteName))
         {
-            StandardError.WriteLine($"'{item.Name}' was there already: '{item.Path}' is stored as '{name}'.");
+            StandardError.WriteLine(
+                $"'{item.RemoteName}' was there already: '{item.LocalPath}' is stored as '{name}'."
+            );
         }
     }
 
@@ -113,8 +115,8 @@ internal sealed class SendReport(SenderConsole console, bool json)
             JsonText.Serialize(
                 new
                 {
-                    file = item.Path,
-                    name = item.Name,
+                    file = item.LocalPath,
+                    name = item.RemoteName,
                     error,
                 }
             )
@@ -125,7 +127,7 @@ internal sealed class SendReport(SenderConsole console, bool json)
             JsonText.Serialize(
                 new
                 {
-                    file = item.Path,
+                    file = item.LocalPath,
                     name,
                     size,
                     seconds = Math.Round((MonotonicClock.Now - startedAt).TotalSeconds, 3),

@@ -12,14 +12,14 @@ internal sealed class SenderConsole(bool showClassicOutput, TextWriter? output =
 {
     private static readonly TimeSpan RedrawInterval = TimeSpan.FromSeconds(0.1);
 
-    private readonly ProgressLine _progress = new();
-    private string? _name;
+    private readonly ProgressLine _progressLine = new();
+    private string? _currentFileName;
     private Instant _startedAt;
-    private long _initialBytes;
+    private long _initialAckedBytes;
     private Instant _nextDrawAt = Instant.DistantPast;
-    private bool _isDrawn;
+    private bool _isProgressVisible;
 
-    public void WriteClassicLine(string line)
+    public void WriteClassicStatusLine(string line)
     {
         if (showClassicOutput)
         {
@@ -37,9 +37,9 @@ internal sealed class SenderConsole(bool showClassicOutput, TextWriter? output =
     public void ReportProgress(string name, long ackedBytes, long size)
     {
         var now = MonotonicClock.Now;
-        if (name != _name)
+        if (name != _currentFileName)
         {
-            (_name, _startedAt, _initialBytes) = (name, now, ackedBytes);
+            (_currentFileName, _startedAt, _initialAckedBytes) = (name, now, ackedBytes);
         }
 
         if (now < _nextDrawAt)
@@ -48,14 +48,14 @@ internal sealed class SenderConsole(bool showClassicOutput, TextWriter? output =
         }
 
         _nextDrawAt = now + RedrawInterval;
-        _isDrawn = true;
+        _isProgressVisible = true;
         var seconds = (now - _startedAt).TotalSeconds;
-        _progress.Show(
+        _progressLine.Show(
             ProgressBar.Format(
                 name,
                 ackedBytes,
                 size,
-                seconds > 0 ? (ackedBytes - _initialBytes) / seconds : 0,
+                seconds > 0 ? (ackedBytes - _initialAckedBytes) / seconds : 0,
                 GetWidth()
             )
         );
@@ -63,14 +63,14 @@ internal sealed class SenderConsole(bool showClassicOutput, TextWriter? output =
 
     public void ClearProgress()
     {
-        if (_isDrawn)
+        if (_isProgressVisible)
         {
-            _progress.Clear();
-            _isDrawn = false;
+            _progressLine.Clear();
+            _isProgressVisible = false;
         }
     }
 
-    public void Dispose() => _progress.Dispose();
+    public void Dispose() => _progressLine.Dispose();
 
     private static int GetWidth()
     {

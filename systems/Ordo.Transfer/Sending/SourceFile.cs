@@ -28,7 +28,7 @@ internal sealed class SourceFile : IDisposable
     public long Length { get; }
 
     /// <summary>When it had been changed last when it was opened, in milliseconds since 1970.</summary>
-    public long ModifiedMs => new DateTimeOffset(_modifiedAt).ToUnixTimeMilliseconds();
+    public long ModifiedAtUnixMs => new DateTimeOffset(_modifiedAt).ToUnixTimeMilliseconds();
 
     /// <summary>
     /// Whether its size and time are as when it was opened, so that what was read is the file as it was then.

@@ -25,7 +25,7 @@ internal sealed class BackgroundFileWriter : IDisposable
     public const int RequestOverhead = 64;
 
     private readonly Inbox _inbox;
-    private readonly Action _wake;
+    private readonly Action _onResultAvailable;
     private readonly BlockingCollection<WriteRequest> _requests = [];
     private readonly ConcurrentQueue<FileWriteResult> _results = new();
     private readonly Dictionary<long, PendingFile> _files = [];
@@ -36,7 +36,7 @@ internal sealed class BackgroundFileWriter : IDisposable
     /// <param name="wake">Tells the other thread that there is an answer.</param>
     public BackgroundFileWriter(Inbox inbox, Action wake)
     {
-        (_inbox, _wake) = (inbox, wake);
+        (_inbox, _onResultAvailable) = (inbox, wake);
         _thread = new Thread(Run) { IsBackground = true, Name = "ordo transfer: files" };
         _thread.Start();
     }
@@ -45,14 +45,14 @@ internal sealed class BackgroundFileWriter : IDisposable
     {
         Begin,
         Write,
-        Finish,
-        Discard,
+        FinishFile,
+        DiscardFile,
         RemoveStalePartialFiles,
     }
 
     /// <summary>Begins a file.</summary>
     /// <returns>False when too much waits for the disk.</returns>
-    public bool TryBegin(long sessionId, string name)
+    public bool TryBeginFile(long sessionId, string name)
     {
         var request = new WriteRequest(RequestKind.Begin, sessionId, name, null, 0);
         if (!HasCapacityFor(request))
@@ -81,11 +81,12 @@ internal sealed class BackgroundFileWriter : IDisposable
     }
 
     /// <summary>The file is whole: it gets its name, and an answer follows.</summary>
-    public void Finish(long sessionId, string name) =>
-        Enqueue(new WriteRequest(RequestKind.Finish, sessionId, name, null, 0));
+    public void FinishFile(long sessionId, string name) =>
+        Enqueue(new WriteRequest(RequestKind.FinishFile, sessionId, name, null, 0));
 
     /// <summary>The file is given up and removed. No answer follows, but for one that was on its way.</summary>
-    public void Discard(long sessionId) => Enqueue(new WriteRequest(RequestKind.Discard, sessionId, null, null, 0));
+    public void DiscardFile(long sessionId) =>
+        Enqueue(new WriteRequest(RequestKind.DiscardFile, sessionId, null, null, 0));
 
     /// <summary>
     /// Removes day-old leftovers of broken transfers; when too much waits for the disk, they stay until the next time.
@@ -115,11 +116,11 @@ internal sealed class BackgroundFileWriter : IDisposable
         {
             try
             {
-                Execute(request);
+                ExecuteRequest(request);
             }
             catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
             {
-                Fail(request.SessionId, exception.Message);
+                FailFile(request.SessionId, exception.Message);
             }
             finally
             {
@@ -129,11 +130,11 @@ internal sealed class BackgroundFileWriter : IDisposable
 
         foreach (var sessionId in new List<long>(_files.Keys))
         {
-            Discard(_files, sessionId);
+            DiscardFile(_files, sessionId);
         }
     }
 
-    private void Execute(WriteRequest request)
+    private void ExecuteRequest(WriteRequest request)
     {
         if (request.Kind == RequestKind.Begin)
         {
@@ -146,11 +147,11 @@ internal sealed class BackgroundFileWriter : IDisposable
         else if (_files.TryGetValue(request.SessionId, out var file))
         {
             // Otherwise it failed before, and was said to.
-            Execute(request, file);
+            ExecuteRequest(request, file);
         }
     }
 
-    private void Execute(WriteRequest request, PendingFile file)
+    private void ExecuteRequest(WriteRequest request, PendingFile file)
     {
         switch (request.Kind)
         {
@@ -159,29 +160,29 @@ internal sealed class BackgroundFileWriter : IDisposable
                 partial.Write(file.Length, request.Bytes.AsSpan(0, request.Length));
                 file.Length += request.Length;
                 break;
-            case RequestKind.Finish:
+            case RequestKind.FinishFile:
                 var completed = file.Open(_inbox);
                 completed.CanOverwrite = file.Length > 0; // An empty one takes a single datagram, which anybody can forge.
-                var name = _inbox.Publish(completed, file.Name);
+                var name = _inbox.PublishFile(completed, file.Name);
                 _files.Remove(request.SessionId);
                 PostResult(new FileWriteResult(request.SessionId, name, null));
                 break;
             default:
-                Discard(_files, request.SessionId);
+                DiscardFile(_files, request.SessionId);
                 break;
         }
     }
 
-    private void Fail(long sessionId, string error)
+    private void FailFile(long sessionId, string error)
     {
-        Discard(_files, sessionId);
+        DiscardFile(_files, sessionId);
         PostResult(new FileWriteResult(sessionId, null, error));
     }
 
     private void PostResult(FileWriteResult result)
     {
         _results.Enqueue(result);
-        _wake();
+        _onResultAvailable();
     }
 
     private bool HasCapacityFor(WriteRequest request) =>
@@ -203,7 +204,7 @@ internal sealed class BackgroundFileWriter : IDisposable
         Interlocked.Add(ref _queuedBytes, -request.Size);
     }
 
-    private static void Discard(Dictionary<long, PendingFile> files, long sessionId)
+    private static void DiscardFile(Dictionary<long, PendingFile> files, long sessionId)
     {
         if (files.Remove(sessionId, out var file))
         {
@@ -225,20 +226,20 @@ internal sealed class BackgroundFileWriter : IDisposable
 
     private sealed class PendingFile(string name)
     {
-        private PartialFile? _partial;
+        private PartialFile? _partialFile;
 
         public string Name { get; } = name;
 
         public long Length { get; set; }
 
         public PartialFile Open(Inbox inbox) =>
-            _partial ??= inbox.CreatePartial(Name, Guid.NewGuid().ToString("N")[..16]);
+            _partialFile ??= inbox.CreatePartialFile(Name, Guid.NewGuid().ToString("N")[..16]);
 
         public void Delete()
         {
             try
             {
-                _partial?.Delete();
+                _partialFile?.Delete();
             }
             catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
             {

@@ -7,7 +7,7 @@ namespace Ordo.Transfer.Storage;
 /// <param name="options">The directory, and how much of it files may take.</param>
 internal sealed class DiskSpaceTracker(InboxOptions options)
 {
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
     private long _reservedBytes;
 
     /// <summary>How many bytes are set aside.</summary>
@@ -15,7 +15,7 @@ internal sealed class DiskSpaceTracker(InboxOptions options)
     {
         get
         {
-            lock (_gate)
+            lock (_lock)
             {
                 return _reservedBytes;
             }
@@ -41,7 +41,7 @@ internal sealed class DiskSpaceTracker(InboxOptions options)
         }
 
         var requiredBytes = Math.Max(0, size - existingBytes);
-        lock (_gate)
+        lock (_lock)
         {
             if (requiredBytes <= free - _reservedBytes)
             {
@@ -61,7 +61,7 @@ internal sealed class DiskSpaceTracker(InboxOptions options)
     /// <param name="oldBytes">How much was set aside for it, in bytes.</param>
     public void AdjustReservation(long oldBytes, long newBytes)
     {
-        lock (_gate)
+        lock (_lock)
         {
             _reservedBytes += newBytes - oldBytes;
         }

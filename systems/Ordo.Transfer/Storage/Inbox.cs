@@ -6,14 +6,14 @@ namespace Ordo.Transfer.Storage;
 
 /// <summary>The directory of received files.</summary>
 /// <remarks>
-/// A file grows under a hidden name that ends in <see cref="FileNameValidator.PartialSuffix"/>, and gets its own once it is
+/// A file grows under a hidden name that ends in <see cref="FileNameValidator.PartialFileSuffix"/>, and gets its own once it is
 /// whole; a name that is taken stays with the file that has it, unless overwriting is asked for. No link is followed
 /// out of the directory. Any thread may call it.
 /// </remarks>
 internal sealed class Inbox
 {
     /// <summary>How many files of one name there may be: with more, something is wrong at the sender.</summary>
-    public const int MaxNameSuffix = 9999;
+    public const int MaxDuplicateNameSuffix = 9999;
 
     private readonly InboxOptions _options;
 
@@ -44,16 +44,16 @@ internal sealed class Inbox
         return inbox;
     }
 
-    public bool AllowHidden => _options.AllowHidden;
+    public bool AllowHiddenFiles => _options.AllowHiddenFiles;
 
     public DiskSpaceTracker DiskSpace { get; }
 
-    /// <summary>Sets room aside for a file, until <see cref="Release"/>.</summary>
+    /// <summary>Sets room aside for a file, until <see cref="ReleaseDiskSpace"/>.</summary>
     /// <param name="error">Why there is none, as the end of a sentence for whoever runs the receiver.</param>
-    public bool TryReserve(long size, out string error) =>
+    public bool TryReserveDiskSpace(long size, out string error) =>
         DiskSpace.TryReserve(size, existingBytes: 0, out error, out _);
 
-    public void Release(long size) => DiskSpace.AdjustReservation(size, 0);
+    public void ReleaseDiskSpace(long size) => DiskSpace.AdjustReservation(size, 0);
 
     /// <summary>Where a partial file lies.</summary>
     /// <param name="name">The name that it is to get, or its last component.</param>
@@ -62,20 +62,20 @@ internal sealed class Inbox
     /// </param>
     public string GetPartialPath(string name, string identity)
     {
-        var suffix = $".{identity}{FileNameValidator.PartialSuffix}";
+        var suffix = $".{identity}{FileNameValidator.PartialFileSuffix}";
         return Path.Combine(Directory, $".{TruncateUtf8(name, byte.MaxValue - 1 - suffix.Length)}{suffix}");
     }
 
     /// <summary>Creates a partial file.</summary>
     /// <exception cref="IOException">It cannot be created, or there is one already.</exception>
-    public PartialFile CreatePartial(string name, string identity) =>
+    public PartialFile CreatePartialFile(string name, string identity) =>
         PartialFile.Create(GetPartialPath(name, identity));
 
     /// <summary>Opens the partial file of an upload that may go on, or creates it.</summary>
     /// <returns>
     /// Null when somebody else has it, or has put something else there: the upload needs another name.
     /// </returns>
-    public PartialFile? TryResumePartial(string name, string identity)
+    public PartialFile? TryOpenOrCreatePartialFile(string name, string identity)
     {
         var path = GetPartialPath(name, identity);
         try
@@ -121,7 +121,7 @@ internal sealed class Inbox
     /// The path it got below the directory, with <c>.1</c>, <c>.2</c>, … behind the name when that was taken.
     /// </returns>
     /// <exception cref="IOException">It cannot be renamed; the partial file is still there.</exception>
-    public string Publish(PartialFile partial, params ReadOnlySpan<string> components)
+    public string PublishFile(PartialFile partial, params ReadOnlySpan<string> components)
     {
         if (_options.Fsync)
         {
@@ -148,7 +148,7 @@ internal sealed class Inbox
             return requestedPath;
         }
 
-        for (var number = 0; number <= MaxNameSuffix; number++)
+        for (var number = 0; number <= MaxDuplicateNameSuffix; number++)
         {
             var to = AppendNumberSuffix(requestedPath, number);
             if (AtomicRename.TryMove(partial.FullPath, to))
@@ -157,7 +157,9 @@ internal sealed class Inbox
             }
         }
 
-        throw new IOException($"There are {MaxNameSuffix} files named '{Path.GetFileName(requestedPath)}' already.");
+        throw new IOException(
+            $"There are {MaxDuplicateNameSuffix} files named '{Path.GetFileName(requestedPath)}' already."
+        );
     }
 
     /// <summary>Whether a file takes the place of what bears its name: never that of a directory.</summary>
@@ -185,16 +187,16 @@ internal sealed class Inbox
     /// <exception cref="IOException">The directory is not there any more.</exception>
     public void RemoveStalePartialFiles(DateTime cutoff)
     {
-        foreach (var path in System.IO.Directory.EnumerateFiles(Directory, $".*{FileNameValidator.PartialSuffix}"))
+        foreach (var path in System.IO.Directory.EnumerateFiles(Directory, $".*{FileNameValidator.PartialFileSuffix}"))
         {
             if (File.GetLastWriteTimeUtc(path) < cutoff)
             {
-                TryDelete(path);
+                TryDeleteFile(path);
             }
         }
     }
 
-    private static void TryDelete(string path)
+    private static void TryDeleteFile(string path)
     {
         try
         {

@@ -20,7 +20,7 @@ internal sealed record InboxOptions(string Directory)
     /// <summary>How many bytes of the disk stay free.</summary>
     public long MinFreeSpace { get; init; } = DefaultMinFreeSpace;
 
-    public bool AllowHidden { get; init; }
+    public bool AllowHiddenFiles { get; init; }
 
     /// <summary>Whether a file takes the place of one that bears its name.</summary>
     public bool Overwrite { get; init; }

@@ -86,11 +86,11 @@ internal static unsafe partial class LinuxSockets
 
     /// <summary>Adds to such a counter.</summary>
     [LibraryImport("libc", EntryPoint = "write", SetLastError = true)]
-    public static partial nint Write(SafeFileHandle descriptor, ulong* value, nuint size);
+    public static partial nint WriteEventFd(SafeFileHandle descriptor, ulong* value, nuint size);
 
     /// <summary>Takes the value of such a counter and sets it to 0.</summary>
     [LibraryImport("libc", EntryPoint = "read", SetLastError = true)]
-    public static partial nint Read(SafeFileHandle descriptor, ulong* value, nuint size);
+    public static partial nint ReadEventFd(SafeFileHandle descriptor, ulong* value, nuint size);
 
     /// <summary>struct pollfd.</summary>
     [StructLayout(LayoutKind.Sequential)]
@@ -144,6 +144,6 @@ internal static unsafe partial class LinuxSockets
         private readonly int _padding;
 
         /// <summary>CMSG_LEN for a number of 2 bytes, as UDP_SEGMENT has it.</summary>
-        public static nuint UInt16MessageLength => (nuint)(sizeof(nuint) + (2 * sizeof(int)) + sizeof(ushort));
+        public static nuint LengthWithUInt16Payload => (nuint)(sizeof(nuint) + (2 * sizeof(int)) + sizeof(ushort));
     }
 }

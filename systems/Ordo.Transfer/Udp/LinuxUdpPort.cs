@@ -14,13 +14,13 @@ namespace Ordo.Transfer.Udp;
 internal sealed unsafe class LinuxUdpPort : UdpPort
 {
     /// <summary>Messages of one call.</summary>
-    private const int MaxMessages = 16;
+    private const int MaxMessagesPerBatch = 16;
 
     /// <summary>Datagrams of one message: what every system that can cut messages allows (UDP_MAX_SEGMENTS).</summary>
-    private const int MaxSegments = 64;
+    private const int MaxSegmentsPerMessage = 64;
 
     /// <summary>Datagrams between two flushes, and those of one receive call.</summary>
-    private const int MaxDatagrams = MaxMessages * MaxSegments;
+    private const int MaxDatagramsPerBatch = MaxMessagesPerBatch * MaxSegmentsPerMessage;
 
     /// <summary>Room for what one message holds.</summary>
     private const int MessageBufferSize = 1 << 16;
@@ -33,12 +33,14 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
 
     private readonly int _socket;
     private readonly SafeFileHandle _eventFd;
-    private readonly ushort _family;
+    private readonly ushort _addressFamily;
     private readonly MessageBatch _sendBatch = new();
     private readonly MessageBatch _receiveBatch = new();
-    private readonly (int Start, int Size, Peer To)[] _queued = new (int, int, Peer)[MaxDatagrams];
-    private readonly (int Start, int Size, int Message)[] _received = new (int, int, int)[MaxDatagrams];
-    private bool _canSegment = true;
+    private readonly (int Start, int Size, Peer To)[] _queuedDatagrams = new (int, int, Peer)[MaxDatagramsPerBatch];
+    private readonly (int Start, int Size, int Message)[] _receivedDatagrams = new (int, int, int)[
+        MaxDatagramsPerBatch
+    ];
+    private bool _supportsSegmentationOffload = true;
     private int _queuedCount;
     private int _queuedBytes;
 
@@ -46,7 +48,7 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
         : base(socket)
     {
         _socket = (int)socket.Handle;
-        _family = LocalEndPoint.AddressFamily == AddressFamily.InterNetwork ? AfInet : AfInet6;
+        _addressFamily = LocalEndPoint.AddressFamily == AddressFamily.InterNetwork ? AfInet : AfInet6;
         _eventFd = CreateEventFd(0, EventFdFlags);
         if (_eventFd.IsInvalid)
         {
@@ -61,14 +63,14 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
     public override void DisableFragmentation()
     {
         base.DisableFragmentation();
-        if (_family == AfInet6)
+        if (_addressFamily == AfInet6)
         {
             var discover = Ipv6PmtuDiscDo;
             _ = SetSocketOption(_socket, IpProtoIpv6, Ipv6MtuDiscover, &discover, sizeof(int));
         }
     }
 
-    public override void Wait(long microseconds)
+    public override void WaitForDatagrams(long microseconds)
     {
         var entries = stackalloc PollFd[2];
         entries[0] = new PollFd { Descriptor = _socket, Events = PollIn };
@@ -76,26 +78,32 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
         if (Poll(entries, 2, microseconds) > 0 && entries[1].ReturnedEvents != 0)
         {
             ulong count;
-            _ = Read(_eventFd, &count, sizeof(ulong));
+            _ = ReadEventFd(_eventFd, &count, sizeof(ulong));
         }
     }
 
-    public override void Wake()
+    public override void InterruptWait()
     {
         var increment = 1UL;
-        _ = Write(_eventFd, &increment, sizeof(ulong));
+        _ = WriteEventFd(_eventFd, &increment, sizeof(ulong));
     }
 
     public override int Receive()
     {
-        for (var i = 0; i < MaxMessages; i++)
+        for (var i = 0; i < MaxMessagesPerBatch; i++)
         {
             var header = _receiveBatch.PrepareHeader(i, i * MessageBufferSize, MessageBufferSize);
             header->AddressSize = AddressBufferSize;
             header->ControlSize = (nuint)sizeof(ControlMessage);
         }
 
-        var count = LinuxSockets.ReceiveMessages(_socket, _receiveBatch.Messages, MaxMessages, MsgDontWait, null);
+        var count = LinuxSockets.ReceiveMessages(
+            _socket,
+            _receiveBatch.Messages,
+            MaxMessagesPerBatch,
+            MsgDontWait,
+            null
+        );
         var datagrams = 0;
         for (var i = 0; i < count; i++)
         {
@@ -107,7 +115,7 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
 
     public override ReadOnlySpan<byte> GetReceivedDatagram(int index, out Peer from)
     {
-        var (start, size, message) = _received[index];
+        var (start, size, message) = _receivedDatagrams[index];
         from = ReadSocketAddress(new ReadOnlySpan<byte>(_receiveBatch.GetAddress(message), AddressBufferSize));
         return new ReadOnlySpan<byte>(_receiveBatch.Bytes + start, size);
     }
@@ -115,13 +123,13 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
     public override Span<byte> GetSendBuffer(int size, Peer to)
     {
         Debug.Assert(size is > 0 and <= MaxDatagramSize, "UDP has no larger datagrams.");
-        if (_queuedCount == MaxDatagrams || _queuedBytes + size > MaxMessages * MessageBufferSize)
+        if (_queuedCount == MaxDatagramsPerBatch || _queuedBytes + size > MaxMessagesPerBatch * MessageBufferSize)
         {
             Flush();
         }
 
         var start = _queuedBytes;
-        _queued[_queuedCount++] = (start, size, to);
+        _queuedDatagrams[_queuedCount++] = (start, size, to);
         _queuedBytes += size;
         return new Span<byte>(_sendBatch.Bytes + start, size);
     }
@@ -169,9 +177,9 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
             && control->Type == UdpGro
             && control->Value > 0;
         var segmentSize = isCoalesced ? control->Value : Math.Max(size, 1);
-        for (var offset = 0; offset < size && count < MaxDatagrams; offset += segmentSize)
+        for (var offset = 0; offset < size && count < MaxDatagramsPerBatch; offset += segmentSize)
         {
-            _received[count++] = (
+            _receivedDatagrams[count++] = (
                 (message * MessageBufferSize) + offset,
                 Math.Min(segmentSize, size - offset),
                 message
@@ -185,9 +193,9 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
     /// <returns>The first datagram that is still to be sent.</returns>
     private int FlushBatch(int first)
     {
-        Span<int> ends = stackalloc int[MaxMessages];
+        Span<int> ends = stackalloc int[MaxMessagesPerBatch];
         var messages = 0;
-        for (var next = first; next < _queuedCount && messages < MaxMessages; messages++)
+        for (var next = first; next < _queuedCount && messages < MaxMessagesPerBatch; messages++)
         {
             ends[messages] = next = CoalesceDatagrams(messages, next);
         }
@@ -207,7 +215,7 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
                 var entry = new PollFd { Descriptor = _socket, Events = PollOut };
                 return Poll(&entry, 1, SendWaitMicroseconds) > 0 ? first : _queuedCount;
             case IoErrno or InvalidArgumentErrno when end - first > 1:
-                _canSegment = false;
+                _supportsSegmentationOffload = false;
                 return first;
             default:
                 // Too large for the link, or filtered: lost here as it would be on the way.
@@ -221,18 +229,18 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
     /// <returns>The first datagram behind the run.</returns>
     private int CoalesceDatagrams(int message, int first)
     {
-        var (start, segmentSize, to) = _queued[first];
+        var (start, segmentSize, to) = _queuedDatagrams[first];
         var (end, size) = (first + 1, segmentSize);
-        var limit = _canSegment ? Math.Min(_queuedCount, first + MaxSegments) : end;
+        var limit = _supportsSegmentationOffload ? Math.Min(_queuedCount, first + MaxSegmentsPerMessage) : end;
         while (
             end < limit
-            && _queued[end].To == to
-            && _queued[end].Size <= segmentSize
-            && size + _queued[end].Size <= MaxDatagramSize
+            && _queuedDatagrams[end].To == to
+            && _queuedDatagrams[end].Size <= segmentSize
+            && size + _queuedDatagrams[end].Size <= MaxDatagramSize
         )
         {
-            size += _queued[end].Size;
-            if (_queued[end++].Size < segmentSize)
+            size += _queuedDatagrams[end].Size;
+            if (_queuedDatagrams[end++].Size < segmentSize)
             {
                 break;
             }
@@ -245,7 +253,7 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
         {
             *_sendBatch.GetControlMessage(message) = new ControlMessage
             {
-                Size = ControlMessage.UInt16MessageLength,
+                Size = ControlMessage.LengthWithUInt16Payload,
                 Level = SolUdp,
                 Type = UdpSegment,
                 Value = segmentSize,
@@ -259,9 +267,9 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
     private uint WriteSocketAddress(Peer to, Span<byte> address)
     {
         address.Clear();
-        BinaryPrimitives.WriteUInt16LittleEndian(address, _family);
+        BinaryPrimitives.WriteUInt16LittleEndian(address, _addressFamily);
         BinaryPrimitives.WriteUInt16BigEndian(address[2..], to.Port);
-        if (_family == AfInet)
+        if (_addressFamily == AfInet)
         {
             BinaryPrimitives.WriteUInt32BigEndian(address[4..], (uint)to.Address);
             return 16;
@@ -275,8 +283,8 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
     private Peer ReadSocketAddress(ReadOnlySpan<byte> address)
     {
         var port = BinaryPrimitives.ReadUInt16BigEndian(address[2..]);
-        return _family == AfInet
-            ? PeerAddress.FromIPv4(BinaryPrimitives.ReadUInt32BigEndian(address[4..]), port)
+        return _addressFamily == AfInet
+            ? PeerConversions.FromIPv4(BinaryPrimitives.ReadUInt32BigEndian(address[4..]), port)
             : new Peer(
                 BinaryPrimitives.ReadUInt128BigEndian(address[8..]),
                 port,
@@ -298,19 +306,19 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
                         + sizeof(ControlMessage)
                         + AddressBufferSize
                         + MessageBufferSize
-                    ) * MaxMessages
+                    ) * MaxMessagesPerBatch
                 )
             );
         private readonly IoVector* _ioVectors;
-        private readonly ControlMessage* _controls;
+        private readonly ControlMessage* _controlMessages;
         private readonly byte* _addresses;
 
         public MessageBatch()
         {
-            _ioVectors = (IoVector*)(Messages + MaxMessages);
-            _controls = (ControlMessage*)(_ioVectors + MaxMessages);
-            _addresses = (byte*)(_controls + MaxMessages);
-            Bytes = _addresses + (AddressBufferSize * MaxMessages);
+            _ioVectors = (IoVector*)(Messages + MaxMessagesPerBatch);
+            _controlMessages = (ControlMessage*)(_ioVectors + MaxMessagesPerBatch);
+            _addresses = (byte*)(_controlMessages + MaxMessagesPerBatch);
+            Bytes = _addresses + (AddressBufferSize * MaxMessagesPerBatch);
         }
 
         public MessageHeader* Messages => (MessageHeader*)_memory;
@@ -318,7 +326,7 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
         /// <summary>The bytes of all messages.</summary>
         public byte* Bytes { get; }
 
-        public ControlMessage* GetControlMessage(int index) => _controls + index;
+        public ControlMessage* GetControlMessage(int index) => _controlMessages + index;
 
         public byte* GetAddress(int index) => _addresses + (index * AddressBufferSize);
 

@@ -11,21 +11,21 @@ internal sealed class PortableUdpPort : UdpPort
 {
     private readonly byte[] _receiveBuffer = GC.AllocateUninitializedArray<byte>(MaxDatagramSize);
     private readonly byte[] _sendBuffer = GC.AllocateUninitializedArray<byte>(MaxDatagramSize);
-    private readonly SocketAddress _from;
+    private readonly SocketAddress _sourceAddress;
     private readonly Socket _wakeSocket;
     private int _receivedSize;
     private int _queuedBytes;
-    private Peer _to;
+    private Peer _destination;
 
     public PortableUdpPort(Socket socket)
         : base(socket)
     {
-        _from = new SocketAddress(LocalEndPoint.AddressFamily);
-        _wakeSocket = Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        _sourceAddress = new SocketAddress(LocalEndPoint.AddressFamily);
+        _wakeSocket = CreateBoundSocket(new IPEndPoint(IPAddress.Loopback, 0));
         _wakeSocket.Connect(_wakeSocket.LocalEndPoint!);
     }
 
-    public override void Wait(long microseconds)
+    public override void WaitForDatagrams(long microseconds)
     {
         var readable = new List<Socket> { Socket, _wakeSocket };
         Socket.Select(
@@ -40,13 +40,13 @@ internal sealed class PortableUdpPort : UdpPort
         }
     }
 
-    public override void Wake() => _wakeSocket.Send([0], SocketFlags.None, out _);
+    public override void InterruptWait() => _wakeSocket.Send([0], SocketFlags.None, out _);
 
     public override int Receive()
     {
         try
         {
-            _receivedSize = Socket.ReceiveFrom(_receiveBuffer, SocketFlags.None, _from);
+            _receivedSize = Socket.ReceiveFrom(_receiveBuffer, SocketFlags.None, _sourceAddress);
             return 1;
         }
         catch (SocketException exception)
@@ -62,14 +62,14 @@ internal sealed class PortableUdpPort : UdpPort
 
     public override ReadOnlySpan<byte> GetReceivedDatagram(int index, out Peer from)
     {
-        from = ((IPEndPoint)LocalEndPoint.Create(_from)).ToPeer();
+        from = ((IPEndPoint)LocalEndPoint.Create(_sourceAddress)).ToPeer();
         return _receiveBuffer.AsSpan(0, _receivedSize);
     }
 
     public override Span<byte> GetSendBuffer(int size, Peer to)
     {
         Flush();
-        (_queuedBytes, _to) = (size, to);
+        (_queuedBytes, _destination) = (size, to);
         return _sendBuffer.AsSpan(0, size);
     }
 
@@ -85,7 +85,7 @@ internal sealed class PortableUdpPort : UdpPort
             Socket.SendTo(
                 _sendBuffer.AsSpan(0, _queuedBytes),
                 SocketFlags.None,
-                _to.ToEndPoint(LocalEndPoint.AddressFamily)
+                _destination.ToEndPoint(LocalEndPoint.AddressFamily)
             );
         }
         catch (SocketException)

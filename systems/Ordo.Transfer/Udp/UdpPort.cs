@@ -6,7 +6,7 @@ namespace Ordo.Transfer.Udp;
 
 /// <summary>One UDP socket for one thread, which alone sends, receives and waits.</summary>
 /// <remarks>
-/// Only <see cref="Wake"/> may be called by others. Datagrams go and come in batches where the platform can
+/// Only <see cref="InterruptWait"/> may be called by others. Datagrams go and come in batches where the platform can
 /// (<see cref="LinuxUdpPort"/>), one by one elsewhere (<see cref="PortableUdpPort"/>).
 /// </remarks>
 internal abstract class UdpPort : IDisposable
@@ -34,7 +34,7 @@ internal abstract class UdpPort : IDisposable
     /// <exception cref="SocketException">The port is taken, or the address is none of this machine.</exception>
     public static UdpPort Open(IPEndPoint local)
     {
-        var socket = Bind(local);
+        var socket = CreateBoundSocket(local);
         return OperatingSystem.IsLinux() && Environment.Is64BitProcess
             ? new LinuxUdpPort(socket)
             : new PortableUdpPort(socket);
@@ -42,7 +42,7 @@ internal abstract class UdpPort : IDisposable
 
     /// <summary>A bound socket that does not block.</summary>
     /// <exception cref="SocketException">The port is taken, or the address is none of this machine.</exception>
-    public static Socket Bind(IPEndPoint local)
+    public static Socket CreateBoundSocket(IPEndPoint local)
     {
         var socket = new Socket(local.AddressFamily, SocketType.Dgram, ProtocolType.Udp)
         {
@@ -73,12 +73,12 @@ internal abstract class UdpPort : IDisposable
         }
     }
 
-    /// <summary>Waits until something has arrived, somebody calls <see cref="Wake"/>, or the time is over.</summary>
+    /// <summary>Waits until something has arrived, somebody calls <see cref="InterruptWait"/>, or the time is over.</summary>
     /// <param name="microseconds">At most this long; 0 does not wait, -1 waits without end.</param>
-    public abstract void Wait(long microseconds);
+    public abstract void WaitForDatagrams(long microseconds);
 
     /// <summary>Ends the wait of the thread that owns this port, or its next one. Any thread may call it.</summary>
-    public abstract void Wake();
+    public abstract void InterruptWait();
 
     /// <summary>Takes what has arrived, without waiting.</summary>
     /// <returns>How many datagrams <see cref="GetReceivedDatagram"/> holds now; 0 when there are none.</returns>

@@ -10,7 +10,7 @@ internal static class GrpcCommand
     public static CliCommand Create()
     {
         var port = CliOptions.PortArgument("Where to listen.");
-        var host = ServerArguments.HostOption();
+        var host = ServerArguments.CreateHostOption();
         var command = new CliCommand(
             "grpc",
             "Serves reverse, split and isprime over gRPC, to clients of any language. Ctrl-C ends it.",

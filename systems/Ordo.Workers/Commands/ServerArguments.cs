@@ -15,7 +15,7 @@ internal static class ServerArguments
     /// <summary>
     /// Where a server listens. No name is looked up: what one stands for is not the server's to choose.
     /// </summary>
-    public static Option<IPAddress> HostOption() =>
+    public static Option<IPAddress> CreateHostOption() =>
         new("--host")
         {
             Description = $"The address to listen on; 0.0.0.0 is all of the machine. Default {IPAddress.Loopback}.",

@@ -19,7 +19,7 @@ internal static class TcpCommand
             PrimeServerOptions.MinWorkers,
             PrimeServerOptions.MaxWorkers
         );
-        var host = ServerArguments.HostOption();
+        var host = ServerArguments.CreateHostOption();
         var full = new Option<bool>("--full") { Description = "Put the number in front of the answer: '7 is prime'." };
         var lines = new Option<bool>("--newline")
         {

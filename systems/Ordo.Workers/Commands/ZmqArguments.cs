@@ -9,7 +9,7 @@ namespace Ordo.Workers.Commands;
 /// </summary>
 internal static class ZmqArguments
 {
-    public static Option<string> BrokerHostOption() =>
+    public static Option<string> CreateBrokerHostOption() =>
         new("--host")
         {
             Description = $"The host of the broker. Default {ServerArguments.Localhost}.",

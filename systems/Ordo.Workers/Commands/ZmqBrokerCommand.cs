@@ -15,7 +15,7 @@ internal static class ZmqBrokerCommand
         var clientOutputs = CliOptions.PortArgument("The port that publishes to all clients.", "client_outputs");
         var workerInputs = CliOptions.PortArgument("The port that gives requests to workers.", "worker_inputs");
         var workerOutputs = CliOptions.PortArgument("The port that takes the answers of workers.", "worker_outputs");
-        var host = ServerArguments.HostOption();
+        var host = ServerArguments.CreateHostOption();
         var echoAll = new Option<bool>("--echo-all") { Description = "Show all clients the requests, too." };
         var command = new CliCommand(
             "broker",

@@ -10,7 +10,7 @@ internal static class ZmqClientCommand
     {
         var inputPort = CliOptions.PortArgument("The broker's port that takes lines.", "client_inputs");
         var outputPort = CliOptions.PortArgument("The broker's port that publishes to all clients.", "client_outputs");
-        var host = ZmqArguments.BrokerHostOption();
+        var host = ZmqArguments.CreateBrokerHostOption();
         var command = new CliCommand(
             "client",
             "Reads lines and sends them to a broker; shows what the broker publishes. 'isprime N' and 'gcd A B' are requests, every other line is for all clients. Ctrl-C ends it. Exit code 1 when the input ended and something of it was not taken.",

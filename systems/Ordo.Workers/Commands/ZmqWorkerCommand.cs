@@ -8,16 +8,16 @@ namespace Ordo.Workers.Commands;
 internal static class ZmqWorkerCommand
 {
     /// <summary>Builds the verb of the workers that know primes.</summary>
-    public static CliCommand CreatePrimeCommand() => Create("primer", "isprime N", RequestKeyword.IsPrime);
+    public static CliCommand CreatePrimeCommand() => Create("primer", "isprime N", RequestKeyword.IsPrimeKeyword);
 
     /// <summary>Builds the verb of the workers that know greatest common divisors.</summary>
-    public static CliCommand CreateGcdCommand() => Create("gcd", "gcd A B", RequestKeyword.Gcd);
+    public static CliCommand CreateGcdCommand() => Create("gcd", "gcd A B", RequestKeyword.GcdKeyword);
 
     private static CliCommand Create(string name, string requestSyntax, RequestKeyword keyword)
     {
         var inputPort = CliOptions.PortArgument("The broker's port that gives requests.", "worker_inputs");
         var outputPort = CliOptions.PortArgument("The broker's port that takes answers.", "worker_outputs");
-        var host = ZmqArguments.BrokerHostOption();
+        var host = ZmqArguments.CreateBrokerHostOption();
         var command = new CliCommand(
             name,
             $"Runs a worker that answers the requests '{requestSyntax}' of a broker. Ctrl-C ends it.",

@@ -14,7 +14,7 @@ internal sealed class PrimeConnectionHandler(Socket client, IRequestFraming fram
     private const int BufferSize = 16 * 1024;
 
     private readonly byte[] _receiveBuffer = new byte[BufferSize];
-    private readonly ArrayBufferWriter<byte> _responses = new(BufferSize + PrimeResponseWriter.MaxLength);
+    private readonly ArrayBufferWriter<byte> _responses = new(BufferSize + PrimeResponseWriter.MaxResponseLength);
 
     private static Instant Now => new(TimeProvider.System.GetElapsedTime(0).Ticks / TimeSpan.TicksPerMicrosecond);
 
@@ -27,14 +27,14 @@ internal sealed class PrimeConnectionHandler(Socket client, IRequestFraming fram
         bool isOpen;
         do
         {
-            isOpen = Receive();
+            isOpen = ReceiveRequests();
             ProcessRequests(stop);
         } while (isOpen && !stop.IsCancellationRequested);
     }
 
     /// <summary>Waits for bytes, or for the moment at which their absence means something.</summary>
     /// <returns>False at the end of the connection.</returns>
-    private bool Receive()
+    private bool ReceiveRequests()
     {
         if (framing.Deadline != Instant.DistantFuture && !WaitForData())
         {
@@ -64,7 +64,7 @@ internal sealed class PrimeConnectionHandler(Socket client, IRequestFraming fram
 
     private void ProcessRequests(CancellationToken stop)
     {
-        while (!stop.IsCancellationRequested && framing.TryDequeue(out var request))
+        while (!stop.IsCancellationRequested && framing.TryDequeueRequest(out var request))
         {
             PrimeResponseWriter.Write(request, format, _responses);
             if (_responses.WrittenCount >= BufferSize)

@@ -8,7 +8,7 @@ internal sealed class BackgroundLineReader
     /// <summary>How many lines wait for a broker; then the input is not read any further.</summary>
     private const int MaxQueuedLines = 10_000;
 
-    private readonly object _gate = new(); // A Lock cannot be waited on.
+    private readonly object _lock = new(); // A Lock cannot be waited on.
     private readonly Queue<string> _lines = new();
     private bool _isAtEnd;
     private long _lineCount;
@@ -29,7 +29,7 @@ internal sealed class BackgroundLineReader
     {
         get
         {
-            lock (_gate)
+            lock (_lock)
             {
                 return _isAtEnd;
             }
@@ -41,7 +41,7 @@ internal sealed class BackgroundLineReader
     {
         get
         {
-            lock (_gate)
+            lock (_lock)
             {
                 return _lines.Count == 0;
             }
@@ -50,10 +50,10 @@ internal sealed class BackgroundLineReader
 
     public bool TryDequeue([NotNullWhen(true)] out string? line)
     {
-        lock (_gate)
+        lock (_lock)
         {
             var hasLine = _lines.TryDequeue(out line);
-            Monitor.Pulse(_gate);
+            Monitor.Pulse(_lock);
             return hasLine;
         }
     }
@@ -71,11 +71,11 @@ internal sealed class BackgroundLineReader
 
     private void Enqueue(string? line)
     {
-        lock (_gate)
+        lock (_lock)
         {
             while (_lines.Count >= MaxQueuedLines)
             {
-                Monitor.Wait(_gate);
+                Monitor.Wait(_lock);
             }
 
             if (line is null)

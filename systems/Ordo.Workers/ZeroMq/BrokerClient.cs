@@ -13,7 +13,7 @@ namespace Ordo.Workers.ZeroMq;
 internal sealed class BrokerClient : IDisposable
 {
     /// <summary>How long a subscription may take to arrive. ZeroMQ does not confirm it.</summary>
-    private static readonly TimeSpan SubscriptionDelay = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan SubscriptionPropagationDelay = TimeSpan.FromMilliseconds(300);
 
     /// <summary>How long texts may still come after the input's end and the last acknowledgement.</summary>
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1);
@@ -26,11 +26,11 @@ internal sealed class BrokerClient : IDisposable
     private readonly ZmqEventLoop _loop;
     private readonly ClientConsole _console;
     private readonly Action<string> _log;
-    private readonly ZmqConnection _subscription;
+    private readonly ZmqConnection _subscriberConnection;
     private readonly ZmqConnection _requestConnection;
-    private readonly BackgroundLineReader _input;
+    private readonly BackgroundLineReader _inputReader;
     private byte[]? _unacknowledgedLine; // What is not acknowledged yet.
-    private Instant? _sentOnConnectionSince;
+    private Instant? _lastSendConnectionStartedAt;
     private long _requestNumber;
     private long _observedLineCount;
     private Instant _lastActivityAt;
@@ -50,9 +50,9 @@ internal sealed class BrokerClient : IDisposable
     {
         (_console, _log) = (console, log);
         _loop = new ZmqEventLoop(time);
-        _subscription = new ZmqConnection(_loop, outputEndpoint, CreateSubscriberSocket, HandleBroadcast, Log);
+        _subscriberConnection = new ZmqConnection(_loop, outputEndpoint, CreateSubscriberSocket, HandleBroadcast, Log);
         _requestConnection = new ZmqConnection(_loop, inputEndpoint, CreateRequestSocket, HandleReply, Log);
-        _input = new BackgroundLineReader(input, _loop.Wake);
+        _inputReader = new BackgroundLineReader(input, _loop.Wake);
     }
 
     /// <summary>Whether it was ended by <see cref="Stop"/>.</summary>
@@ -63,12 +63,12 @@ internal sealed class BrokerClient : IDisposable
 
     private Instant ExitDeadline =>
         _hasInputEnded
-            ? _lastActivityAt + (_unacknowledgedLine is null && _input.IsEmpty ? DrainTimeout : FinalAckTimeout)
+            ? _lastActivityAt + (_unacknowledgedLine is null && _inputReader.IsEmpty ? DrainTimeout : FinalAckTimeout)
             : Instant.DistantFuture;
 
     /// <summary>When what waits is to be sent; never, while its socket is to say when there is room.</summary>
     private Instant NextSendTime =>
-        (_unacknowledgedLine is null && _input.IsEmpty) || _requestConnection.PollSource.HasPendingSend
+        (_unacknowledgedLine is null && _inputReader.IsEmpty) || _requestConnection.PollSource.HasPendingSend
             ? Instant.DistantFuture
             : GetEarliestSendTime() ?? Instant.DistantFuture;
 
@@ -78,7 +78,7 @@ internal sealed class BrokerClient : IDisposable
         _console.ShowPrompt();
         _loop.Run(Step, () =>
             Instant.Min(
-                Instant.Min(_subscription.NextDeadline, _requestConnection.NextDeadline),
+                Instant.Min(_subscriberConnection.NextDeadline, _requestConnection.NextDeadline),
                 Instant.Min(ExitDeadline, NextSendTime)
             )
         );
@@ -95,7 +95,7 @@ internal sealed class BrokerClient : IDisposable
     public void Dispose()
     {
         _requestConnection.Dispose();
-        _subscription.Dispose();
+        _subscriberConnection.Dispose();
         _loop.Dispose();
     }
 
@@ -117,18 +117,18 @@ internal sealed class BrokerClient : IDisposable
     /// When the next line may be sent, or the last one again; null while a connection or an acknowledgement is missing.
     /// </summary>
     private Instant? GetEarliestSendTime() =>
-        _requestConnection.ConnectedSince is { } connectedSince && connectedSince != _sentOnConnectionSince
-            ? _subscription.ConnectedSince + SubscriptionDelay
+        _requestConnection.ConnectedSince is { } connectedSince && connectedSince != _lastSendConnectionStartedAt
+            ? _subscriberConnection.ConnectedSince + SubscriptionPropagationDelay
             : null;
 
     private void Step()
     {
-        _subscription.Tick();
+        _subscriberConnection.Tick();
         _requestConnection.Tick();
         _requestConnection.PollSource.HasPendingSend = false;
-        if (_input.LineCount != _observedLineCount)
+        if (_inputReader.LineCount != _observedLineCount)
         {
-            _observedLineCount = _input.LineCount;
+            _observedLineCount = _inputReader.LineCount;
             _console.OnLineEntered();
             _console.ShowPrompt();
         }
@@ -142,11 +142,11 @@ internal sealed class BrokerClient : IDisposable
                 line,
             ]);
             _requestConnection.PollSource.HasPendingSend = !isSent;
-            _sentOnConnectionSince = isSent ? _requestConnection.ConnectedSince : null;
+            _lastSendConnectionStartedAt = isSent ? _requestConnection.ConnectedSince : null;
             _lastActivityAt = _loop.Now;
         }
 
-        if (_input.IsAtEnd && !_hasInputEnded)
+        if (_inputReader.IsAtEnd && !_hasInputEnded)
         {
             (_hasInputEnded, _lastActivityAt) = (true, _loop.Now);
         }
@@ -160,7 +160,7 @@ internal sealed class BrokerClient : IDisposable
 
     private void ReportUnacknowledgedLines()
     {
-        if (_unacknowledgedLine is not null || !_input.IsEmpty)
+        if (_unacknowledgedLine is not null || !_inputReader.IsEmpty)
         {
             HasFailed = true;
             Log($"no broker took all lines within {FinalAckTimeout.TotalSeconds} s after the end of the input.");
@@ -169,7 +169,7 @@ internal sealed class BrokerClient : IDisposable
 
     private byte[]? DequeueNextLine()
     {
-        while (_input.TryDequeue(out var text))
+        while (_inputReader.TryDequeue(out var text))
         {
             var bytes = MessageText.Encode(text);
             if (bytes.Length is > 0 and <= ZmqLimits.MaxFrameBytes)
@@ -198,7 +198,7 @@ internal sealed class BrokerClient : IDisposable
             && number.AsSpan().SequenceEqual(MessageText.Encode($"{_requestNumber}"))
         )
         {
-            (_unacknowledgedLine, _sentOnConnectionSince, _lastActivityAt) = (null, null, _loop.Now);
+            (_unacknowledgedLine, _lastSendConnectionStartedAt, _lastActivityAt) = (null, null, _loop.Now);
         }
     }
 

@@ -39,14 +39,14 @@ internal sealed class BrokerHost : IDisposable
         {
             // Like REP, this ROUTER answers one after the other; but it also hears of clients that send more than one
             // frame.
-            _clientInputSocket = Bind(ZmqSocketType.Router, ports.Host, ports.ClientInputPort);
+            _clientInputSocket = CreateBoundSocket(ZmqSocketType.Router, ports.Host, ports.ClientInputPort);
             ClientInputEndpoint = _clientInputSocket.GetLastEndpoint();
-            _clientOutputSocket = Bind(ZmqSocketType.Publisher, ports.Host, ports.ClientOutputPort);
-            _workerInputSocket = Bind(ZmqSocketType.Publisher, ports.Host, ports.WorkerInputPort);
-            var workerOutputSocket = Bind(ZmqSocketType.Subscriber, ports.Host, ports.WorkerOutputPort);
+            _clientOutputSocket = CreateBoundSocket(ZmqSocketType.Publisher, ports.Host, ports.ClientOutputPort);
+            _workerInputSocket = CreateBoundSocket(ZmqSocketType.Publisher, ports.Host, ports.WorkerInputPort);
+            var workerOutputSocket = CreateBoundSocket(ZmqSocketType.Subscriber, ports.Host, ports.WorkerOutputPort);
             workerOutputSocket.Subscribe([]);
-            _loop.Add(_clientInputSocket, message => ExecuteEffects(_broker.HandleClientMessage(message)));
-            _loop.Add(workerOutputSocket, message => ExecuteEffects(Broker.HandleWorkerMessage(message)));
+            _loop.AddSocket(_clientInputSocket, message => ExecuteEffects(_broker.HandleClientMessage(message)));
+            _loop.AddSocket(workerOutputSocket, message => ExecuteEffects(Broker.HandleWorkerMessage(message)));
         }
         catch
         {
@@ -69,7 +69,7 @@ internal sealed class BrokerHost : IDisposable
         _loop.Dispose();
     }
 
-    private ZmqSocket Bind(ZmqSocketType type, string host, int port)
+    private ZmqSocket CreateBoundSocket(ZmqSocketType type, string host, int port)
     {
         var socket = new ZmqSocket(_loop.Context, type);
         _sockets.Add(socket);

@@ -69,7 +69,7 @@ internal static partial class Libzmq
         SetLastError = true,
         StringMarshalling = StringMarshalling.Utf8
     )]
-    internal static partial int Monitor(ZmqSocket socket, string? endpoint, int events);
+    internal static partial int MonitorSocket(ZmqSocket socket, string? endpoint, int events);
 
     [LibraryImport(LibraryName, EntryPoint = "zmq_strerror")]
     internal static partial nint GetErrorString(int error);

@@ -26,7 +26,7 @@ internal sealed class ZmqConnection : IDisposable
     private readonly ZmqPollSource _monitorSource;
     private ZmqSocketMonitor _monitor;
     private Instant _recreateSocketAt = Instant.DistantFuture;
-    private Instant _warnAt;
+    private Instant _disconnectWarningAt;
     private bool _hasWarned;
 
     /// <summary>Connects, or waits for somebody who listens there.</summary>
@@ -41,10 +41,10 @@ internal sealed class ZmqConnection : IDisposable
     )
     {
         (_loop, _endpoint, _createSocket, _log) = (loop, endpoint, createSocket, log);
-        _warnAt = loop.Now + DisconnectWarningDelay;
+        _disconnectWarningAt = loop.Now + DisconnectWarningDelay;
         var socket = Connect(out _monitor);
-        _monitorSource = loop.Add(_monitor.Socket, HandleMonitorEvent); // Before the messages: an answer comes over a connection that stands.
-        PollSource = loop.Add(socket, onMessage);
+        _monitorSource = loop.AddSocket(_monitor.Socket, HandleMonitorEvent); // Before the messages: an answer comes over a connection that stands.
+        PollSource = loop.AddSocket(socket, onMessage);
     }
 
     /// <summary>What the loop waits for. Its socket is another one after it was renewed.</summary>
@@ -54,7 +54,8 @@ internal sealed class ZmqConnection : IDisposable
     public Instant? ConnectedSince { get; private set; }
 
     /// <summary>When <see cref="Tick"/> is due.</summary>
-    public Instant NextDeadline => PollSource.IsPaused ? _warnAt : Instant.Min(_recreateSocketAt, _warnAt);
+    public Instant NextDeadline =>
+        PollSource.IsPaused ? _disconnectWarningAt : Instant.Min(_recreateSocketAt, _disconnectWarningAt);
 
     public void Tick()
     {
@@ -63,9 +64,9 @@ internal sealed class ZmqConnection : IDisposable
             RecreateSocket();
         }
 
-        if (_loop.Now >= _warnAt)
+        if (_loop.Now >= _disconnectWarningAt)
         {
-            (_warnAt, _hasWarned) = (Instant.DistantFuture, true);
+            (_disconnectWarningAt, _hasWarned) = (Instant.DistantFuture, true);
             _log($"no broker answers at {_endpoint}; it is tried again and again.");
         }
     }
@@ -121,7 +122,7 @@ internal sealed class ZmqConnection : IDisposable
         }
 
         ConnectedSince = isConnected ? _loop.Now : null;
-        _warnAt = isConnected || _hasWarned ? Instant.DistantFuture : _loop.Now + DisconnectWarningDelay;
+        _disconnectWarningAt = isConnected || _hasWarned ? Instant.DistantFuture : _loop.Now + DisconnectWarningDelay;
         if (isConnected && _hasWarned)
         {
             _hasWarned = false;

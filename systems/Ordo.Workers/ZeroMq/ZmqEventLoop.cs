@@ -12,27 +12,27 @@ internal sealed class ZmqEventLoop : IDisposable
     /// <summary>How many messages of one socket are taken before the others have their turn.</summary>
     private const int MaxBatchSize = 100;
 
-    private readonly List<ZmqPollSource> _sources = [];
-    private readonly TimeProvider _time;
+    private readonly List<ZmqPollSource> _pollSources = [];
+    private readonly TimeProvider _timeProvider;
     private readonly ZmqWaker _waker;
     private volatile bool _isStopped;
 
     /// <summary>Makes one without sockets.</summary>
     public ZmqEventLoop(TimeProvider time)
     {
-        _time = time;
+        _timeProvider = time;
         _waker = new ZmqWaker(Context);
     }
 
     public ZmqContext Context { get; } = new();
 
-    public Instant Now => new(_time.GetElapsedTime(0).Ticks / TimeSpan.TicksPerMicrosecond);
+    public Instant Now => new(_timeProvider.GetElapsedTime(0).Ticks / TimeSpan.TicksPerMicrosecond);
 
     /// <summary>Waits for a socket, too.</summary>
-    public ZmqPollSource Add(ZmqSocket socket, Action<byte[][]> onMessage)
+    public ZmqPollSource AddSocket(ZmqSocket socket, Action<byte[][]> onMessage)
     {
         var source = new ZmqPollSource(socket, onMessage);
-        _sources.Add(source);
+        _pollSources.Add(source);
         return source;
     }
 
@@ -49,7 +49,7 @@ internal sealed class ZmqEventLoop : IDisposable
             {
                 if (ready[index])
                 {
-                    Drain(_sources[index]);
+                    ReceiveMessageBatch(_pollSources[index]);
                 }
             }
         }
@@ -71,7 +71,7 @@ internal sealed class ZmqEventLoop : IDisposable
         Context.Dispose();
     }
 
-    private static void Drain(ZmqPollSource source)
+    private static void ReceiveMessageBatch(ZmqPollSource source)
     {
         for (
             var count = 0;
@@ -85,16 +85,16 @@ internal sealed class ZmqEventLoop : IDisposable
 
     private bool[] WaitForReadySources(Instant deadline)
     {
-        Span<ZmqPollItem> items = stackalloc ZmqPollItem[_sources.Count + 1];
-        for (var index = 0; index < _sources.Count; index++)
+        Span<ZmqPollItem> items = stackalloc ZmqPollItem[_pollSources.Count + 1];
+        for (var index = 0; index < _pollSources.Count; index++)
         {
-            items[index] = _sources[index].ToPollItem();
+            items[index] = _pollSources[index].ToPollItem();
         }
 
-        items[^1] = _waker.Socket.ToPollItem(ZmqPollItem.PollIn);
+        items[^1] = _waker.WakeReceiverSocket.ToPollItem(ZmqPollItem.PollIn);
         Poll(items, deadline == Instant.DistantFuture ? null : deadline - Now);
-        _waker.Clear();
-        var ready = new bool[_sources.Count];
+        _waker.ClearPendingWake();
+        var ready = new bool[_pollSources.Count];
         for (var index = 0; index < ready.Length; index++)
         {
             ready[index] = (items[index].ReturnedEvents & ZmqPollItem.PollIn) != 0;

@@ -32,7 +32,7 @@ internal static class ZmqLimits
     public const int KeepAliveIntervalSeconds = 5;
 
     /// <summary>So many in vain, and the connection is broken: two packets may be lost.</summary>
-    public const int KeepAliveCount = 3;
+    public const int KeepAliveProbeCount = 3;
 
     /// <summary>
     /// How long a worker that ends waits for its last message to go out: one round trip through a slow network.

@@ -35,7 +35,7 @@ internal sealed class ZmqSocket : SafeHandle
         SetOption(ZmqSocketOption.KeepAlive, 1);
         SetOption(ZmqSocketOption.KeepAliveIdle, ZmqLimits.KeepAliveIdleSeconds);
         SetOption(ZmqSocketOption.KeepAliveInterval, ZmqLimits.KeepAliveIntervalSeconds);
-        SetOption(ZmqSocketOption.KeepAliveCount, ZmqLimits.KeepAliveCount);
+        SetOption(ZmqSocketOption.KeepAliveCount, ZmqLimits.KeepAliveProbeCount);
     }
 
     public override bool IsInvalid => handle == 0;
@@ -65,10 +65,10 @@ internal sealed class ZmqSocket : SafeHandle
 
     /// <summary>Has an inproc endpoint of this process told of events of the connections.</summary>
     public void StartMonitor(string endpoint, int events) =>
-        ThrowIfFailed(Libzmq.Monitor(this, endpoint, events), endpoint);
+        ThrowIfFailed(Libzmq.MonitorSocket(this, endpoint, events), endpoint);
 
     public void StopMonitor() =>
-        ThrowIfFailed(Libzmq.Monitor(this, endpoint: null, events: 0), "the end of the monitor");
+        ThrowIfFailed(Libzmq.MonitorSocket(this, endpoint: null, events: 0), "the end of the monitor");
 
     public ZmqPollItem ToPollItem(short events) => new() { Socket = handle, RequestedEvents = events };
 

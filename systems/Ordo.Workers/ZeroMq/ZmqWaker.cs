@@ -5,57 +5,57 @@ namespace Ordo.Workers.ZeroMq;
 /// </summary>
 internal sealed class ZmqWaker : IDisposable
 {
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
     private readonly ZmqSocket _signalSocket;
-    private bool _isPending;
+    private bool _isWakePending;
     private bool _isDisposed;
 
     /// <summary>Makes a pair inside the process.</summary>
     public ZmqWaker(ZmqContext context)
     {
         var endpoint = $"inproc://wake-{Guid.NewGuid():N}";
-        Socket = new ZmqSocket(context, ZmqSocketType.Pair);
-        Socket.Bind(endpoint);
+        WakeReceiverSocket = new ZmqSocket(context, ZmqSocketType.Pair);
+        WakeReceiverSocket.Bind(endpoint);
         _signalSocket = new ZmqSocket(context, ZmqSocketType.Pair);
         _signalSocket.Connect(endpoint);
     }
 
     /// <summary>What the loop waits for, with its other sockets.</summary>
-    public ZmqSocket Socket { get; }
+    public ZmqSocket WakeReceiverSocket { get; }
 
     /// <summary>Wakes the loop. Any thread may; the lock hands the socket from one to the next.</summary>
     public void Wake()
     {
-        lock (_gate)
+        lock (_lock)
         {
-            if (!_isPending && !_isDisposed)
+            if (!_isWakePending && !_isDisposed)
             {
-                _isPending = true;
+                _isWakePending = true;
                 _signalSocket.TrySend(ReadOnlySpan<byte>.Empty);
             }
         }
     }
 
     /// <summary>The loop is awake: whatever is told from now on wakes it again.</summary>
-    public void Clear()
+    public void ClearPendingWake()
     {
-        lock (_gate)
+        lock (_lock)
         {
-            if (_isPending)
+            if (_isWakePending)
             {
                 // The message may still be on its way between the two sockets; then the loop is woken once for nothing.
-                _isPending = Socket.TryReceive() is null;
+                _isWakePending = WakeReceiverSocket.TryReceive() is null;
             }
         }
     }
 
     public void Dispose()
     {
-        lock (_gate)
+        lock (_lock)
         {
             _isDisposed = true;
             _signalSocket.Dispose();
-            Socket.Dispose();
+            WakeReceiverSocket.Dispose();
         }
     }
 }

@@ -6,10 +6,10 @@ namespace Ordo.Architecture.Tests.Docs;
 /// <summary>
 /// The pages say what is true. That their commands also work, the end-to-end tests show by running them.
 /// </summary>
-[Collection(ScriptSandbox.CollectionName)]
+[Collection(ScriptSandbox.TestCollectionName)]
 public sealed class DocsTests
 {
-    private static IReadOnlyList<string> Pages { get; } =
+    private static IReadOnlyList<string> MarkdownPagePaths { get; } =
     [
         .. Directory
             .GetFiles(Repository.Root, "*.md")
@@ -38,7 +38,7 @@ public sealed class DocsTests
     public void Every_relative_link_has_an_existing_target()
     {
         var broken =
-            from page in Pages
+            from page in MarkdownPagePaths
             from target in MarkdownParser.GetRelativeLinks(ReadPage(page))
             where !LinkTargetExists(page, target)
             select $"{page} → {target}";
@@ -50,7 +50,7 @@ public sealed class DocsTests
     [Fact]
     public void Every_linked_test_is_declared_in_the_linked_file()
     {
-        var links = Pages
+        var links = MarkdownPagePaths
             .SelectMany(
                 page => TestLinkParser.FindLinks(ReadPage(page)),
                 (page, link) => (Page: page, link.Method, link.Target)
@@ -61,7 +61,7 @@ public sealed class DocsTests
         var broken =
             from link in links
             let file = ResolveLink(link.Page, link.Target)
-            where !File.Exists(file) || !TestLinkParser.IsDeclaredIn(File.ReadAllText(file), link.Method)
+            where !File.Exists(file) || !TestLinkParser.DeclaresTestMethod(File.ReadAllText(file), link.Method)
             select $"{link.Page}: {link.Method} is not in {link.Target}";
         Assert.Empty(broken);
     }
@@ -78,9 +78,9 @@ public sealed class DocsTests
                 // public void A_removed_test() { }
             """;
         Assert.Equal([("A_leader_is_replaced", "../tests/A.cs")], TestLinkParser.FindLinks(page));
-        Assert.True(TestLinkParser.IsDeclaredIn(source, "A_leader_is_replaced"));
-        Assert.False(TestLinkParser.IsDeclaredIn(source, "A_leader"));
-        Assert.False(TestLinkParser.IsDeclaredIn(source, "A_removed_test"));
+        Assert.True(TestLinkParser.DeclaresTestMethod(source, "A_leader_is_replaced"));
+        Assert.False(TestLinkParser.DeclaresTestMethod(source, "A_leader"));
+        Assert.False(TestLinkParser.DeclaresTestMethod(source, "A_removed_test"));
     }
 
     [Fact]

@@ -16,7 +16,7 @@ internal static partial class TestLinkParser
             .Where(link => link.Method.Any(char.IsLower));
 
     /// <summary>Checks whether C# source code declares a public test method with exactly this name.</summary>
-    public static bool IsDeclaredIn(string source, string method) =>
+    public static bool DeclaresTestMethod(string source, string method) =>
         DeclarationRegex().Matches(source).Any(declaration => declaration.Groups["method"].Value == method);
 
     [GeneratedRegex(

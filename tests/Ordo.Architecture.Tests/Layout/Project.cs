@@ -5,12 +5,12 @@ namespace Ordo.Architecture.Tests.Layout;
 /// <summary>What the architecture tests need to know about one project file.</summary>
 /// <param name="Path">The path of the file, relative to the root of the repository.</param>
 /// <param name="IsPure">Whether it sets <c>&lt;Pure&gt;true&lt;/Pure&gt;</c>.</param>
-/// <param name="References">The names of the projects that it references, with wildcards expanded.</param>
+/// <param name="ProjectReferences">The names of the projects that it references, with wildcards expanded.</param>
 /// <param name="RuntimeDependencies">The packages and shared frameworks that it needs at run time.</param>
 internal sealed record Project(
     string Path,
     bool IsPure,
-    IReadOnlyList<string> References,
+    IReadOnlyList<string> ProjectReferences,
     IReadOnlyList<string> RuntimeDependencies
 )
 {
@@ -21,7 +21,7 @@ internal sealed record Project(
     [.. Repository.EnumerateFiles(TopLevelDirectories, "*.csproj").Select(Load)];
 
     /// <summary>The reference systems, without the project that they share.</summary>
-    public static IEnumerable<Project> ReferenceSystems =>
+    public static IEnumerable<Project> ReferenceSystemProjects =>
         All.Where(project => project is { TopLevelDirectory: "systems", Name: not "Ordo.Systems" });
 
     public string Name => System.IO.Path.GetFileNameWithoutExtension(Path);
@@ -38,8 +38,12 @@ internal sealed record Project(
         return new Project(
             path,
             IsPure: file.Descendants("Pure").Any(pure => pure.Value == "true"),
-            References: [.. GetIncludes(file, "ProjectReference").SelectMany(ResolveProjectNames)],
-            RuntimeDependencies: [.. GetIncludes(file, "PackageReference"), .. GetIncludes(file, "FrameworkReference")]
+            ProjectReferences: [.. GetIncludeAttributes(file, "ProjectReference").SelectMany(ResolveProjectNames)],
+            RuntimeDependencies:
+            [
+                .. GetIncludeAttributes(file, "PackageReference"),
+                .. GetIncludeAttributes(file, "FrameworkReference"),
+            ]
         );
     }
 
@@ -54,7 +58,7 @@ internal sealed record Project(
         return files.Select(file => System.IO.Path.GetFileNameWithoutExtension(file));
     }
 
-    private static IEnumerable<string> GetIncludes(XDocument file, string item) =>
+    private static IEnumerable<string> GetIncludeAttributes(XDocument file, string item) =>
         file.Descendants(item)
             .Where(element => item == "ProjectReference" || element.Attribute("PrivateAssets")?.Value != "all")
             .Select(element => element.Attribute("Include")!.Value);

@@ -32,7 +32,7 @@ public sealed class ProjectReferenceTests
             [
                 .. AllowedLibraryReferences.Keys,
                 "Ordo.Systems",
-                .. Project.ReferenceSystems.Select(system => system.Name),
+                .. Project.ReferenceSystemProjects.Select(system => system.Name),
             ],
             "src" => AllowedLibraryReferences.GetValueOrDefault(project.Name, []),
             "systems" =>
@@ -56,7 +56,7 @@ public sealed class ProjectReferenceTests
     [Fact]
     public void Every_project_reference_is_allowed()
     {
-        Assert.NotEmpty(Project.All.SelectMany(project => project.References));
+        Assert.NotEmpty(Project.All.SelectMany(project => project.ProjectReferences));
         Assert.Empty(Project.All.SelectMany(FindForbiddenReferences));
     }
 
@@ -69,7 +69,7 @@ public sealed class ProjectReferenceTests
     [InlineData("tests/Ordo.Server.Tests/Ordo.Server.Tests.csproj", "Ordo.Core.Tests")]
     public void Detects_a_forbidden_reference(string path, string reference)
     {
-        var project = new Project(path, IsPure: false, References: [reference], RuntimeDependencies: []);
+        var project = new Project(path, IsPure: false, ProjectReferences: [reference], RuntimeDependencies: []);
         Assert.Single(FindForbiddenReferences(project));
     }
 
@@ -107,6 +107,6 @@ public sealed class ProjectReferenceTests
 
     private static IEnumerable<string> FindForbiddenReferences(Project project) =>
         project
-            .References.Except(GetAllowedReferences(project))
+            .ProjectReferences.Except(GetAllowedReferences(project))
             .Select(name => $"{project.Name} must not reference {name}.");
 }

@@ -10,7 +10,7 @@ namespace Ordo.Architecture.Tests.Purity;
 /// </summary>
 internal sealed class ILReferenceScanner
 {
-    private const BindingFlags DeclaredMembers =
+    private const BindingFlags DeclaredMemberBindingFlags =
         BindingFlags.Public
         | BindingFlags.NonPublic
         | BindingFlags.Instance
@@ -62,13 +62,14 @@ internal sealed class ILReferenceScanner
             AddType(inherited);
         }
 
-        foreach (var field in type.GetFields(DeclaredMembers))
+        foreach (var field in type.GetFields(DeclaredMemberBindingFlags))
         {
             AddType(field.FieldType);
         }
 
         foreach (
-            var method in type.GetMethods(DeclaredMembers).Concat<MethodBase>(type.GetConstructors(DeclaredMembers))
+            var method in type.GetMethods(DeclaredMemberBindingFlags)
+                .Concat<MethodBase>(type.GetConstructors(DeclaredMemberBindingFlags))
         )
         {
             ScanSignature(method);

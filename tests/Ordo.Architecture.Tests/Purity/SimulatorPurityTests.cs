@@ -8,8 +8,8 @@ namespace Ordo.Architecture.Tests.Purity;
 /// </summary>
 public sealed class SimulatorPurityTests
 {
-    private const string StepMethod = "Ordo.Replication.Member.Step";
-    private const string EndStepMethod = "Ordo.Replication.Member.EndStep";
+    private const string StepMethodName = "Ordo.Replication.Member.Step";
+    private const string EndStepMethodName = "Ordo.Replication.Member.EndStep";
 
     private static readonly string[] BannedTypePrefixes =
     [
@@ -53,8 +53,8 @@ public sealed class SimulatorPurityTests
         );
         Assert.Equal(
             [
-                $"does not call {StepMethod}",
-                $"does not call {EndStepMethod}",
+                $"does not call {StepMethodName}",
+                $"does not call {EndStepMethodName}",
                 "does not build an Ordo.Replication.Member",
                 "uses System.Net.Sockets.Socket",
             ],
@@ -65,7 +65,7 @@ public sealed class SimulatorPurityTests
                 new ExternalReferences(
                     [],
                     ["Ordo.Replication.Member"],
-                    ["Ordo.Replication.Member..ctor", StepMethod, EndStepMethod]
+                    ["Ordo.Replication.Member..ctor", StepMethodName, EndStepMethodName]
                 )
             )
         );
@@ -74,7 +74,9 @@ public sealed class SimulatorPurityTests
     private static IEnumerable<string> FindViolations(ExternalReferences references)
     {
         foreach (
-            var method in new[] { StepMethod, EndStepMethod }.Where(method => !references.Members.Contains(method))
+            var method in new[] { StepMethodName, EndStepMethodName }.Where(method =>
+                !references.Members.Contains(method)
+            )
         )
         {
             yield return $"does not call {method}";

@@ -7,7 +7,7 @@ namespace Ordo.Architecture.Tests.Scripts;
 /// each rule of the script shows in milliseconds, and what a build does with the real compiler is left to the
 /// end-to-end tests.
 /// </summary>
-[Collection(ScriptSandbox.CollectionName)]
+[Collection(ScriptSandbox.TestCollectionName)]
 [Tier(TestTier.Integration)]
 public sealed class OrdoScriptTests : IDisposable
 {
@@ -59,12 +59,12 @@ public sealed class OrdoScriptTests : IDisposable
     [Fact]
     public async Task Builds_on_the_first_run_and_adds_no_output_on_the_second()
     {
-        var first = await _sandbox.RunAsync("next");
+        var first = await _sandbox.RunScriptAsync("next");
         Assert.Equal(0, first.ExitCode);
         Assert.StartsWith($"{_sandbox.Root}|next||", first.Output, StringComparison.Ordinal);
         Assert.StartsWith("ordo: building", first.Error, StringComparison.Ordinal);
 
-        var second = await _sandbox.RunAsync("next");
+        var second = await _sandbox.RunScriptAsync("next");
         Assert.Equal("", second.Error);
         Assert.Single(second.Output.TrimEnd().Split('\n'));
         Assert.Equal(1, BuildCount);
@@ -73,14 +73,14 @@ public sealed class OrdoScriptTests : IDisposable
     [Fact]
     public async Task Preserves_directory_arguments_environment_stdin_exit_code_and_pid()
     {
-        await _sandbox.RunAsync();
+        await _sandbox.RunScriptAsync();
         var otherDirectory = Directory.CreateDirectory(_sandbox.GetFullPath("else where")).FullName;
         var link = File.CreateSymbolicLink(Path.Combine(otherDirectory, "linked"), "../ordo").FullName;
         (_sandbox.Environment["FAKE_WORD"], _sandbox.Environment["FAKE_CODE"]) = ("word", "42");
 
         foreach (var path in new[] { _sandbox.GetFullPath("ordo"), link })
         {
-            var process = _sandbox.Start(path, otherDirectory, "next", "a  b", "--count");
+            var process = _sandbox.StartScript(path, otherDirectory, "next", "a  b", "--count");
             var id = process.Id;
             await process.StandardInput.WriteAsync("typed");
             var result = await ScriptSandbox.WaitForResultAsync(process);
@@ -102,25 +102,25 @@ public sealed class OrdoScriptTests : IDisposable
     [InlineData("build gone")]
     public async Task Rebuilds_after_a_change(string change)
     {
-        await _sandbox.RunAsync();
+        await _sandbox.RunScriptAsync();
         ApplyChange(change);
-        var secondRun = await _sandbox.RunAsync();
+        var secondRun = await _sandbox.RunScriptAsync();
         Assert.Equal((0, 2), (secondRun.ExitCode, BuildCount));
-        Assert.Equal("", (await _sandbox.RunAsync()).Error);
+        Assert.Equal("", (await _sandbox.RunScriptAsync()).Error);
         Assert.Equal(2, BuildCount);
     }
 
     [Fact]
     public async Task Reports_a_compile_error_and_does_not_run_the_previous_build()
     {
-        await _sandbox.RunAsync();
+        await _sandbox.RunScriptAsync();
         _sandbox.WriteFile(SourcePath, "broken");
-        var result = await _sandbox.RunAsync();
+        var result = await _sandbox.RunScriptAsync();
         Assert.Equal((1, ""), (result.ExitCode, result.Output));
         Assert.Contains("Program.cs(1,1): error CS0001: it is broken", result.Error, StringComparison.Ordinal);
 
         _sandbox.WriteFile(SourcePath, FakeProgramScript);
-        Assert.Equal(0, (await _sandbox.RunAsync()).ExitCode);
+        Assert.Equal(0, (await _sandbox.RunScriptAsync()).ExitCode);
         Assert.Equal(["build-1", "build-2"], BuildFolders);
     }
 
@@ -129,7 +129,7 @@ public sealed class OrdoScriptTests : IDisposable
     {
         // A real program, so that its file is mapped into the process; it ends when its input does.
         File.Copy("/bin/cat", _sandbox.GetFullPath(SourcePath), overwrite: true);
-        var running = _sandbox.Start();
+        var running = _sandbox.StartScript();
         await running.StandardInput.WriteAsync("alive\n");
         await running.StandardInput.FlushAsync(TestContext.Current.CancellationToken);
         Assert.Equal("alive", await running.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken));
@@ -185,7 +185,7 @@ public sealed class OrdoScriptTests : IDisposable
         for (; count > 0; count--)
         {
             File.AppendAllText(_sandbox.GetFullPath("src/Ordo.Cli/Other.cs"), "more");
-            Assert.Equal(0, (await _sandbox.RunAsync()).ExitCode);
+            Assert.Equal(0, (await _sandbox.RunScriptAsync()).ExitCode);
         }
     }
 }

@@ -15,13 +15,13 @@ internal sealed class ScriptSandbox : IDisposable
     /// just starting holds a program open that this one has just written, and "text file busy" is the answer to who
     /// starts it.
     /// </summary>
-    public const string CollectionName = "processes";
+    public const string TestCollectionName = "processes";
 
-    private readonly string _script;
+    private readonly string _scriptPath;
 
     public ScriptSandbox(string script)
     {
-        _script = script;
+        _scriptPath = script;
         // A space in the path, because users have them.
         Root = Path.Combine(Directory.CreateTempSubdirectory("ordo-script-").FullName, "a clone");
         Directory.CreateDirectory(Path.GetDirectoryName(GetFullPath(script))!);
@@ -61,10 +61,10 @@ internal sealed class ScriptSandbox : IDisposable
     }
 
     /// <summary>Starts the script by its path.</summary>
-    public Process Start(params string[] arguments) => Start(GetFullPath(_script), Root, arguments);
+    public Process StartScript(params string[] arguments) => StartScript(GetFullPath(_scriptPath), Root, arguments);
 
     /// <summary>Starts the script by another path or from another folder.</summary>
-    public Process Start(string path, string workingDirectory, params string[] arguments)
+    public Process StartScript(string path, string workingDirectory, params string[] arguments)
     {
         var startInfo = new ProcessStartInfo(path, arguments)
         {
@@ -83,7 +83,7 @@ internal sealed class ScriptSandbox : IDisposable
     }
 
     /// <summary>Runs the script to its end with nothing on its standard input.</summary>
-    public Task<ScriptResult> RunAsync(params string[] arguments) => WaitForResultAsync(Start(arguments));
+    public Task<ScriptResult> RunScriptAsync(params string[] arguments) => WaitForResultAsync(StartScript(arguments));
 
     /// <summary>
     /// Closes the standard input of a process that was started, waits for its end and takes what it printed.

@@ -3,7 +3,7 @@ namespace Ordo.Architecture.Tests.Scripts;
 /// <summary>
 /// Checks that <c>./test</c> cannot report success after a failure. A fake <c>dotnet</c> plays the test run.
 /// </summary>
-[Collection(ScriptSandbox.CollectionName)]
+[Collection(ScriptSandbox.TestCollectionName)]
 [Tier(TestTier.Integration)]
 public sealed class TestScriptTests : IDisposable
 {
@@ -24,7 +24,7 @@ public sealed class TestScriptTests : IDisposable
         var output = summary.Replace(", ", "\n  ", StringComparison.Ordinal);
         _sandbox.WriteBashScript("bin/dotnet", $"[[ $1 == test ]] || exit 0\necho '  {output}'\nexit {exitCode}");
 
-        var result = await _sandbox.RunAsync();
+        var result = await _sandbox.RunScriptAsync();
 
         Assert.Equal(lastLine, result.Output.TrimEnd().Split('\n')[^1]);
         Assert.Equal(lastLine.Contains(" 0 failed", StringComparison.Ordinal), result.ExitCode == 0);
@@ -37,7 +37,7 @@ public sealed class TestScriptTests : IDisposable
             "failed First (1ms)\n  Values differ\npassed Second (1ms)\n  failed: 1\n  succeeded: 1";
         _sandbox.WriteBashScript("bin/dotnet", $"[[ $1 == test ]] || exit 0\necho '{RunOutput}'\nexit 2");
 
-        var result = await _sandbox.RunAsync();
+        var result = await _sandbox.RunScriptAsync();
 
         Assert.EndsWith(
             "Failed tests:\nfailed First (1ms)\n  Values differ\n1 passed, 1 failed, 0 skipped\n",
@@ -51,7 +51,7 @@ public sealed class TestScriptTests : IDisposable
     {
         _sandbox.WriteBashScript("bin/dotnet", "[[ $1 == build ]] && exit 1\necho '  succeeded: 5'");
 
-        var result = await _sandbox.RunAsync();
+        var result = await _sandbox.RunScriptAsync();
 
         Assert.EndsWith("0 passed, 1 failed, 0 skipped\n", result.Output, StringComparison.Ordinal);
         Assert.NotEqual(0, result.ExitCode);

@@ -3,11 +3,11 @@ namespace Ordo.Architecture.Tests.Systems.Impure.Core;
 /// <summary>What a machine must not be, for the test of the rules.</summary>
 internal sealed class ImpureSample
 {
-    private readonly List<Func<int, long>> _clocks = [];
+    private readonly List<Func<int, long>> _clockReadingLambdas = [];
 
     public static int Increment(int number) => checked(number + 1);
 
-    public void UseClockInLambda() => _clocks.Add(static number => number + DateTime.UtcNow.Ticks);
+    public void UseClockInLambda() => _clockReadingLambdas.Add(static number => number + DateTime.UtcNow.Ticks);
 
     public static IEnumerable<int> UseIterator(int number)
     {

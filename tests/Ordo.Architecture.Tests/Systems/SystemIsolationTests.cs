@@ -10,13 +10,13 @@ namespace Ordo.Architecture.Tests.Systems;
 /// <summary>
 /// A system is whole in its own folders: it shows the executable one class, and nobody else knows of it.
 /// </summary>
-[Collection(ScriptSandbox.CollectionName)]
+[Collection(ScriptSandbox.TestCollectionName)]
 public sealed class SystemIsolationTests
 {
     [Fact]
     public void System_exports_only_its_command_class()
     {
-        Assert.All(Project.ReferenceSystems, system =>
+        Assert.All(Project.ReferenceSystemProjects, system =>
             Assert.Equal(
                 [$"{system.Name}.SystemCommand"],
                 ProjectAssembly.Load(system.Name).GetExportedTypes().Select(type => type.FullName)
@@ -27,7 +27,7 @@ public sealed class SystemIsolationTests
     [Fact]
     public void System_internals_are_visible_only_to_its_own_projects()
     {
-        Assert.All(Project.ReferenceSystems, system =>
+        Assert.All(Project.ReferenceSystemProjects, system =>
             Assert.All(
                 ProjectAssembly
                     .Load(system.Name)
@@ -43,7 +43,7 @@ public sealed class SystemIsolationTests
     {
         var listed = GetRegisteredCommands().ToList();
         Assert.Equal(
-            Project.ReferenceSystems.Select(GetCommandName).Order(StringComparer.Ordinal),
+            Project.ReferenceSystemProjects.Select(GetCommandName).Order(StringComparer.Ordinal),
             listed.Select(command => command.Name).Order(StringComparer.Ordinal)
         );
         Assert.All(listed, command => Assert.Equal("ordo", command.Create.Method.Module.Assembly.GetName().Name));
@@ -70,7 +70,7 @@ public sealed class SystemIsolationTests
         var references = await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
         await process.WaitForExitAsync(TestContext.Current.CancellationToken);
         Assert.Contains("Ordo.Server.csproj", references, StringComparison.Ordinal);
-        Assert.DoesNotContain(Project.ReferenceSystems, system =>
+        Assert.DoesNotContain(Project.ReferenceSystemProjects, system =>
             references.Contains($"{system.Name}.csproj", StringComparison.Ordinal)
         );
     }

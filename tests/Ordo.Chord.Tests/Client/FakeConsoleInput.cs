@@ -15,7 +15,7 @@ internal sealed class FakeConsoleInput : TextReader, IAsyncDisposable
         _lines.Add(line);
     }
 
-    public void Complete() => _lines.CompleteAdding();
+    public void SignalEndOfInput() => _lines.CompleteAdding();
 
     /// <summary>Completes when the reader waits for the next line: it has answered all before.</summary>
     public Task WaitUntilIdleAsync() =>
@@ -33,7 +33,7 @@ internal sealed class FakeConsoleInput : TextReader, IAsyncDisposable
 
     public ValueTask DisposeAsync()
     {
-        Complete();
+        SignalEndOfInput();
         return ValueTask.CompletedTask;
     }
 

@@ -37,7 +37,7 @@ internal sealed class FakePeer : ChordServices.ChordServicesBase, IAsyncDisposab
         _server.AddGrpcService(this, ChordListener.MaxMessageBytes);
         if (OnDescribe is not null)
         {
-            _server.AddGrpcService(new DescribeService(this), ChordListener.MaxMessageBytes);
+            _server.AddGrpcService(new FakeChordService(this), ChordListener.MaxMessageBytes);
         }
 
         await _server.StartAsync(TestContext.Current.CancellationToken);
@@ -67,7 +67,7 @@ internal sealed class FakePeer : ChordServices.ChordServicesBase, IAsyncDisposab
         await _server.DisposeAsync();
     }
 
-    private sealed class DescribeService(FakePeer peer) : V1.Chord.ChordBase
+    private sealed class FakeChordService(FakePeer peer) : V1.Chord.ChordBase
     {
         public override Task<NodeDescription> Describe(DescribeRequest request, ServerCallContext context) =>
             Task.FromResult(peer.OnDescribe!($"{peer.Address}"));

@@ -309,7 +309,7 @@ public sealed class InteractiveClientTests : IDisposable
         await fakePeer.DisposeAsync();
         input.EnqueueLine("find k");
         await input.WaitUntilIdleAsync();
-        input.Complete();
+        input.SignalEndOfInput();
         await runTask;
         var lines = output.ToString().Split('\n');
         Assert.Equal("> Connected to node", lines[0]);
@@ -328,7 +328,7 @@ public sealed class InteractiveClientTests : IDisposable
         await input.WaitUntilIdleAsync();
         await stop.CancelAsync();
         await runTask;
-        input.Complete();
+        input.SignalEndOfInput();
         Assert.Equal("> \nShutting down\n", output.ToString());
     }
 

@@ -23,7 +23,7 @@ public sealed class RingCrawlerTests
                 Bits = 161,
             }
         );
-        await using var missingIdPeer = await StartPeerAsync(_ => new FakeDescription(null, 0, 160, 0, []));
+        await using var missingIdPeer = await StartPeerAsync(_ => new FakeNodeDescription(null, 0, 160, 0, []));
         await using var first = await StartPeerAsync(address =>
             CreateDescription(1, address) with
             {
@@ -108,17 +108,17 @@ public sealed class RingCrawlerTests
         Assert.Equal(NodeDetails.ClassicKind, (await crawler.GetNodeAsync(node.Id, CancellationToken))!.Kind);
     }
 
-    private static FakeDescription CreateDescription(int id, string address) =>
+    private static FakeNodeDescription CreateDescription(int id, string address) =>
         new(CreateNodeRef(id, address), 1, 160, 0, []);
 
     private static NodeRef CreateNodeRef(int id, string address) =>
         new() { Id = RingCodec.ToWire(RingId.FromNumber(id)), Address = address };
 
-    private static Task<FakePeer> StartPeerAsync(Func<string, FakeDescription> describe) =>
+    private static Task<FakePeer> StartPeerAsync(Func<string, FakeNodeDescription> describe) =>
         new FakePeer { OnDescribe = address => describe(address).ToWire() }.StartAsync();
 
     /// <summary>What a node tells of itself.</summary>
-    private sealed record FakeDescription(
+    private sealed record FakeNodeDescription(
         NodeRef? Self,
         long KeyCount,
         int Bits,

@@ -37,13 +37,13 @@ public sealed class IdSpaceTests
         var size = BigInteger.One << bits;
         foreach (var number in new[] { 0, 1, size / 2, size - 1 })
         {
-            var id = space.FromNumber(number);
-            Assert.Equal(number % size, space.ToNumber(id));
+            var id = space.NumberToId(number);
+            Assert.Equal(number % size, space.IdToNumber(id));
             for (var finger = 0; finger < bits; finger++)
             {
                 Assert.Equal(
                     (number + (BigInteger.One << finger)) % size,
-                    space.ToNumber(space.GetFingerStart(id, finger))
+                    space.IdToNumber(space.GetFingerStart(id, finger))
                 );
             }
 
@@ -72,8 +72,8 @@ public sealed class IdSpaceTests
                         .Range(0, 32)
                         .Where(candidate =>
                             FiveBitSpace
-                                .FromNumber(candidate)
-                                .IsInRange(FiveBitSpace.FromNumber(from), FiveBitSpace.FromNumber(to))
+                                .NumberToId(candidate)
+                                .IsInRange(FiveBitSpace.NumberToId(from), FiveBitSpace.NumberToId(to))
                         )
                 );
             }
@@ -84,7 +84,7 @@ public sealed class IdSpaceTests
     public void Key_ID_in_the_SHA1_space_is_the_SHA1_hash()
     {
         Assert.Equal("a9993e364706816aba3e25717850c26c9cd0d89d", IdSpace.Sha1.HashKey("abc").ToString());
-        Assert.Equal("a9993e36", IdSpace.Sha1.Format(IdSpace.Sha1.HashKey("abc")));
+        Assert.Equal("a9993e36", IdSpace.Sha1.FormatId(IdSpace.Sha1.HashKey("abc")));
         Assert.Equal(0xa9993e36 >> 1, (uint)IdSpace.Sha1.ToClassicId(IdSpace.Sha1.HashKey("abc")));
     }
 }

@@ -91,7 +91,7 @@ public sealed class BadInputTests : IDisposable
         Assert.Equal(1, bitsMismatch.ExitCode);
         Assert.Contains(
             "give it the same --bits",
-            Assert.Single(DelayWarnings.RemoveFrom(bitsMismatch.ErrorLines)),
+            Assert.Single(DelayWarningFilter.RemoveDelayWarnings(bitsMismatch.ErrorLines)),
             StringComparison.Ordinal
         );
     }

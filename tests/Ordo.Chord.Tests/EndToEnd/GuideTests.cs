@@ -10,7 +10,7 @@ public sealed class GuideTests : IDisposable
     private readonly TemporaryFolder _directory = new();
 
     /// <summary>The lines of all blocks of shell.</summary>
-    private static List<string> Commands { get; } =
+    private static List<string> GuideShellCommands { get; } =
     [.. MarkdownGuide.ReadShellCommands(GuidePath).Select(command => command.Line)];
 
     public void Dispose() => _directory.Dispose();
@@ -18,11 +18,11 @@ public sealed class GuideTests : IDisposable
     [Fact]
     public async Task Every_shell_command_in_the_guide_succeeds()
     {
-        Assert.Equal(UpCommandLine, Commands[0]);
+        Assert.Equal(UpCommandLine, GuideShellCommands[0]);
         var basePort = MultiProcessRing.AllocateBasePort(6);
         await using var up = TestProcess.StartShell(_directory.Path, $"exec {UpCommandLine} --base-port {basePort}");
         await up.WaitForOutputLineAsync(line => line.StartsWith("kill -9", StringComparison.Ordinal));
-        foreach (var command in Commands.Skip(1))
+        foreach (var command in GuideShellCommands.Skip(1))
         {
             await using var process = TestProcess.StartShell(
                 _directory.Path,

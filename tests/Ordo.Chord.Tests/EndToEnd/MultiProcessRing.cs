@@ -97,7 +97,7 @@ internal sealed class MultiProcessRing : IAsyncDisposable
         _upProcess.WaitForErrorLineAsync(line => line.Contains("this starts it again", StringComparison.Ordinal));
 
     /// <summary>Presses Ctrl-C, and waits.</summary>
-    public Task<int> InterruptGroupAsync() => _upProcess.InterruptGroupAsync();
+    public Task<int> InterruptProcessGroupAsync() => _upProcess.InterruptGroupAsync();
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _upProcess.DisposeAsync();

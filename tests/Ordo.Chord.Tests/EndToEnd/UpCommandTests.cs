@@ -127,8 +127,8 @@ public sealed class UpCommandTests : IDisposable
     public async Task Ctrl_C_stops_all_processes_without_errors()
     {
         await using var ring = await MultiProcessRing.StartProcessGroupAsync(_directory.Path, 3);
-        Assert.Equal(0, await ring.InterruptGroupAsync());
-        Assert.Empty(DelayWarnings.RemoveFrom(ring.ErrorLines));
+        Assert.Equal(0, await ring.InterruptProcessGroupAsync());
+        Assert.Empty(DelayWarningFilter.RemoveDelayWarnings(ring.ErrorLines));
         Assert.Single(ring.OutputLines);
         Assert.All(ring.ProcessIds, id => Assert.Throws<ArgumentException>(() => Process.GetProcessById(id)));
     }

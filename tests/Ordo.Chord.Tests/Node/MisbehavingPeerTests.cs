@@ -140,7 +140,7 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
         await ring.SaveKeysAsync(keys, new Random(1));
 
         // It stands between the others from now on: its places are served by whoever stands behind it.
-        using var client = new ClassicClient(registry.Address, RingWait.Timeout);
+        using var client = new ClassicProtocolClient(registry.Address, RingWait.Timeout);
         await client.RegisterAsync(
             new HostAndPort("127.0.0.1", ((IPEndPoint)unresponsiveListener.LocalEndpoint).Port),
             CancellationToken
@@ -255,7 +255,7 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
     private async Task<Status> SendMessagesAsync(string ringHeader, IEnumerable<Wire.Envelope> envelopes)
     {
         using var channel = new PeerChannel(_ring[0].Address, RingWait.Timeout);
-        var headers = new Metadata { { RingService.RingHeader, ringHeader } };
+        var headers = new Metadata { { RingService.RingSettingsHeader, ringHeader } };
         using var call = new Wire.Ring.RingClient(channel.Invoker).SendMessages(
             headers,
             cancellationToken: CancellationToken

@@ -18,7 +18,7 @@ internal sealed class NodeHarness : IAsyncDisposable
     private NodeHarness(HostAndPort address)
     {
         Address = address;
-        ClassicClient = new ClassicClient(address, RegistryHarness.CallTimeout);
+        ClassicClient = new ClassicProtocolClient(address, RegistryHarness.CallTimeout);
         Client = new RingClient(address, RegistryHarness.CallTimeout);
     }
 
@@ -27,7 +27,7 @@ internal sealed class NodeHarness : IAsyncDisposable
     public NodeServer Server { get; private set; } = null!;
 
     /// <summary>Speaks the classic protocol to it.</summary>
-    public ClassicClient ClassicClient { get; }
+    public ClassicProtocolClient ClassicClient { get; }
 
     /// <summary>Speaks our own protocol to it.</summary>
     public RingClient Client { get; }
@@ -48,7 +48,7 @@ internal sealed class NodeHarness : IAsyncDisposable
     public string[] ErrorLines => [.. _errorLines];
 
     /// <summary>The lines on standard error, except the warnings that a busy machine can cause.</summary>
-    public string[] UnexpectedErrorLines => DelayWarnings.RemoveFrom(ErrorLines);
+    public string[] UnexpectedErrorLines => DelayWarningFilter.RemoveDelayWarnings(ErrorLines);
 
     /// <summary>Its id as a classic table has it.</summary>
     public async Task<int> GetClassicIdAsync() =>
@@ -83,19 +83,20 @@ internal sealed class NodeHarness : IAsyncDisposable
 
     /// <summary>All its places with those before and behind them, as it sees them.</summary>
     public Task<(NodeRef Self, NodeRef? Predecessor, NodeRef Successor)[]> GetNeighborsAsync() =>
-        Server.Host.InvokeAsync(
-            (nodes, _) => nodes.Select(node => (node.Self, node.Table.Predecessor, node.Table.Successor)).ToArray(),
+        Server.Host.InvokeOnEventLoopAsync(
+            (nodes, _) =>
+                nodes.Select(node => (node.Self, node.RoutingTable.Predecessor, node.RoutingTable.Successor)).ToArray(),
             TestContext.Current.CancellationToken
         );
 
     /// <summary>The keys of its own ranges that have a text.</summary>
     public Task<string[]> GetOwnedKeysAsync() =>
-        Server.Host.InvokeAsync(
+        Server.Host.InvokeOnEventLoopAsync(
             (nodes, _) =>
                 nodes
                     .SelectMany(node =>
                         node.Store.GetAll()
-                            .Where(entry => !entry.IsTombstone && node.Range.Owns(entry.Name.KeyId))
+                            .Where(entry => !entry.IsTombstone && node.OwnedRange.Owns(entry.Name.KeyId))
                             .Select(entry => entry.Name.Key!)
                     )
                     .ToArray(),
@@ -104,7 +105,7 @@ internal sealed class NodeHarness : IAsyncDisposable
 
     /// <summary>All keys that it has a text of.</summary>
     public Task<string[]> GetStoredKeysAsync() =>
-        Server.Host.InvokeAsync(
+        Server.Host.InvokeOnEventLoopAsync(
             (nodes, _) =>
                 nodes
                     .SelectMany(node =>

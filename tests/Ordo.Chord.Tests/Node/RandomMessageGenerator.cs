@@ -12,7 +12,7 @@ namespace Ordo.Chord.Tests.Node;
 /// </summary>
 internal sealed class RandomMessageGenerator(Random random)
 {
-    private static readonly NullabilityInfoContext Nullability = new();
+    private static readonly NullabilityInfoContext NullabilityContext = new();
 
     private static readonly string[] SampleStrings =
     [
@@ -64,17 +64,17 @@ internal sealed class RandomMessageGenerator(Random random)
     public Envelope CreateEnvelope(RingMessage message) => new(CreateNodeRef(), CreateNodeRef(), message);
 
     /// <summary>All that a message says, as text.</summary>
-    public static string Format(object? value) =>
+    public static string FormatMessage(object? value) =>
         value switch
         {
             null => "null",
             string text => $"'{text}'",
             RingId id => $"{id}",
-            IEnumerable list => $"[{string.Join(", ", list.Cast<object?>().Select(Format))}]",
+            IEnumerable list => $"[{string.Join(", ", list.Cast<object?>().Select(FormatMessage))}]",
             IFormattable formattable => formattable.ToString(null, CultureInfo.InvariantCulture),
             bool flag => $"{flag}",
             _ =>
-                $"{value.GetType().Name}({string.Join(", ", GetWritableProperties(value.GetType()).Select(property => $"{property.Name} = {Format(property.GetValue(value))}"))})",
+                $"{value.GetType().Name}({string.Join(", ", GetWritableProperties(value.GetType()).Select(property => $"{property.Name} = {FormatMessage(property.GetValue(value))}"))})",
         };
 
     /// <summary>The properties that a message is made of: those that can be set.</summary>
@@ -98,7 +98,7 @@ internal sealed class RandomMessageGenerator(Random random)
 
     private object? CreateArgument(ParameterInfo parameter)
     {
-        var info = Nullability.Create(parameter);
+        var info = NullabilityContext.Create(parameter);
         var type = Nullable.GetUnderlyingType(parameter.ParameterType) ?? parameter.ParameterType;
         if (info.ReadState == NullabilityState.Nullable && random.Next(2) == 0)
         {

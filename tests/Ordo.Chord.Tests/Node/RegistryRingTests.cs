@@ -82,7 +82,7 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
             (failure.StatusCode, failure.Status.Detail)
         );
         var response = await ring[0]
-            .ClassicClient.DelegateIdsAsync(
+            .ClassicClient.RequestKeyHandoverAsync(
                 new deligate_input { Ids = { -1, 1_000, int.MaxValue, int.MinValue } },
                 CancellationToken
             );
@@ -101,7 +101,7 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
             StatusCode.NotFound,
             (
                 await Assert.ThrowsAsync<RpcException>(() =>
-                    ring[0].Client.DescribeAsync(Chord.Core.RingId.PowerOfTwo(3), CancellationToken)
+                    ring[0].Client.DescribeNodeAsync(Chord.Core.RingId.PowerOfTwo(3), CancellationToken)
                 )
             ).StatusCode
         );
@@ -125,7 +125,7 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
             () => ring.AreAllKeysReadableAsync(keys),
             () => "A node came, and not all keys are where they belong."
         );
-        await ring.LeaveAsync(ring[1]);
+        await ring.LeaveNodeAsync(ring[1]);
         await RingWait.UntilAsync(
             () => ring.AreAllKeysReadableAsync(keys),
             () => "A node left, and not all keys are where they belong."

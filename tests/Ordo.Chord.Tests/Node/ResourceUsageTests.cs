@@ -39,12 +39,12 @@ public sealed class ResourceUsageTests(ITestOutputHelper output) : IDisposable
     {
         await using var ring = await RingHarness.StartStandaloneAsync(6, new Random(1));
         var (start, initialCpuTime) = (TimeProvider.System.GetTimestamp(), Environment.CpuUsage.TotalTime);
-        var steps = ring.Nodes.Sum(node => node.Server.Host.StepCount);
+        var steps = ring.Nodes.Sum(node => node.Server.Host.EventLoopStepCount);
         await RingWait.UntilAsync(
             () => TimeProvider.System.GetElapsedTime(start) > TimeSpan.FromSeconds(2),
             "Time stands still."
         );
-        steps = ring.Nodes.Sum(node => node.Server.Host.StepCount) - steps;
+        steps = ring.Nodes.Sum(node => node.Server.Host.EventLoopStepCount) - steps;
         output.WriteLine(
             $"{steps} turns of 6 nodes and {(Environment.CpuUsage.TotalTime - initialCpuTime).TotalMilliseconds} ms of processor in 2 s, other tests included"
         );
@@ -69,7 +69,7 @@ public sealed class ResourceUsageTests(ITestOutputHelper output) : IDisposable
             hosts.AddRange(ring.Nodes.Select(node => new WeakReference(node.Server.Host)));
             while (graceful && ring.Nodes.Count > 0)
             {
-                await ring.LeaveAsync(ring[0]);
+                await ring.LeaveNodeAsync(ring[0]);
             }
 
             await ring.DisposeAsync();

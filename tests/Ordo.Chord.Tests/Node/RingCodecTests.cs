@@ -13,7 +13,7 @@ public sealed class RingCodecTests(ITestOutputHelper output)
     /// What encoding and decoding one operation on its third node may allocate: its own objects and those of protobuf,
     /// and the bytes of six ids.
     /// </summary>
-    private const long MaxBytesPerOperation = 2_000;
+    private const long MaxAllocatedBytesPerOperation = 2_000;
 
     [Fact]
     public void Every_message_type_round_trips()
@@ -31,8 +31,8 @@ public sealed class RingCodecTests(ITestOutputHelper output)
                     Assert.True(RingCodec.TryReadId(wire.To, out var to));
                     Assert.Equal((sent.From, sent.To.Id), (RingCodec.ToNode(wire.From), to));
                     Assert.Equal(
-                        RandomMessageGenerator.Format(sent.Message),
-                        RandomMessageGenerator.Format(RingCodec.Decode(wire))
+                        RandomMessageGenerator.FormatMessage(sent.Message),
+                        RandomMessageGenerator.FormatMessage(RingCodec.Decode(wire))
                     );
                 }
             }
@@ -59,7 +59,9 @@ public sealed class RingCodecTests(ITestOutputHelper output)
                         )
                     )
                     .ToByteArray();
-                rejectedCount += TryDecode(Corrupt(bytes[..Math.Min(bytes.Length, 4_096)], random)) is null ? 1 : 0;
+                rejectedCount += TryDecode(CorruptBytes(bytes[..Math.Min(bytes.Length, 4_096)], random)) is null
+                    ? 1
+                    : 0;
             }
 
             Assert.InRange(rejectedCount, 1, 5_000);
@@ -181,7 +183,7 @@ public sealed class RingCodecTests(ITestOutputHelper output)
         }
 
         output.WriteLine($"{allocated} bytes");
-        Assert.InRange(allocated, 1, MaxBytesPerOperation);
+        Assert.InRange(allocated, 1, MaxAllocatedBytesPerOperation);
     }
 
     private static RingMessage? TryDecode(byte[] bytes)
@@ -199,7 +201,7 @@ public sealed class RingCodecTests(ITestOutputHelper output)
         }
     }
 
-    private static byte[] Corrupt(byte[] bytes, Random random)
+    private static byte[] CorruptBytes(byte[] bytes, Random random)
     {
         for (var mutations = random.Next(1, 4); mutations > 0; mutations--)
         {

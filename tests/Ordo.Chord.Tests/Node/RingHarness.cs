@@ -34,7 +34,7 @@ internal sealed class RingHarness : IAsyncDisposable
                     VirtualNodes = virtualNodes,
                 }
         );
-        return ring.GrowAsync(nodeCount, random);
+        return ring.AddNodesAsync(nodeCount, random);
     }
 
     /// <summary>A registry's ring.</summary>
@@ -43,7 +43,7 @@ internal sealed class RingHarness : IAsyncDisposable
         var ring = new RingHarness(
             (address, _) => new NodeServerOptions(address) { RegistryAddress = registry, ReplicationFactor = replicas }
         );
-        return ring.GrowAsync(nodeCount, new Random(1));
+        return ring.AddNodesAsync(nodeCount, new Random(1));
     }
 
     /// <summary>One more node.</summary>
@@ -82,7 +82,7 @@ internal sealed class RingHarness : IAsyncDisposable
         );
 
     /// <summary>Takes a node out of the list and has it leave in order.</summary>
-    public async Task LeaveAsync(NodeHarness node)
+    public async Task LeaveNodeAsync(NodeHarness node)
     {
         Nodes.Remove(node);
         await node.LeaveAsync();
@@ -132,7 +132,7 @@ internal sealed class RingHarness : IAsyncDisposable
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(Nodes.Select(node => node.DisposeAsync().AsTask()));
 
-    private async Task<RingHarness> GrowAsync(int nodeCount, Random random)
+    private async Task<RingHarness> AddNodesAsync(int nodeCount, Random random)
     {
         try
         {

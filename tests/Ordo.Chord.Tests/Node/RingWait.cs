@@ -16,7 +16,7 @@ internal static class RingWait
     public static async Task<TimeSpan> UntilAsync(Func<Task<bool>> condition, Func<string> failureMessage)
     {
         var start = TimeProvider.System.GetTimestamp();
-        await Eventually.TrueAsync(failureMessage, () => EvaluateAsync(condition), Timeout);
+        await Eventually.TrueAsync(failureMessage, () => EvaluateConditionAsync(condition), Timeout);
         return TimeProvider.System.GetElapsedTime(start);
     }
 
@@ -25,7 +25,7 @@ internal static class RingWait
         UntilAsync(() => Task.FromResult(condition()), () => failureMessage);
 
     /// <summary>Waits until somebody who is about to begin answers.</summary>
-    public static Task UntilReachableAsync(ClassicClient client) =>
+    public static Task UntilReachableAsync(ClassicProtocolClient client) =>
         UntilAsync(
             async () =>
             {
@@ -35,7 +35,7 @@ internal static class RingWait
             () => "Nobody answers."
         );
 
-    private static async Task<bool> EvaluateAsync(Func<Task<bool>> condition)
+    private static async Task<bool> EvaluateConditionAsync(Func<Task<bool>> condition)
     {
         try
         {

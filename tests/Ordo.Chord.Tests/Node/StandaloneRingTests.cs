@@ -78,7 +78,7 @@ public sealed class StandaloneRingTests
 
         while (ring.Nodes.Count > 1)
         {
-            await ring.LeaveAsync(ring[random.Next(ring.Nodes.Count)]);
+            await ring.LeaveNodeAsync(ring[random.Next(ring.Nodes.Count)]);
             await RingWait.UntilAsync(
                 () => ring.AreAllKeysReadableAsync(keys),
                 () => $"With {ring.Nodes.Count} nodes left keys are gone."

@@ -27,11 +27,11 @@ internal sealed class RegistryHarness : IAsyncDisposable
     private readonly CapturedLines _errorLines = new();
 
     private RegistryHarness(HostAndPort address) =>
-        (Address, Client) = (address, new ClassicClient(address, CallTimeout));
+        (Address, Client) = (address, new ClassicProtocolClient(address, CallTimeout));
 
     public HostAndPort Address { get; }
 
-    public ClassicClient Client { get; }
+    public ClassicProtocolClient Client { get; }
 
     public RegistryServer Server { get; private set; } = null!;
 

@@ -135,7 +135,7 @@ public sealed class RegistryServerTests : IDisposable
         await Assert.ThrowsAsync<RpcException>(() => registry.Client.RemoveAsync("k", CancellationToken));
         await Assert.ThrowsAsync<RpcException>(() => registry.Client.GetFingerTableAsync(CancellationToken));
         await Assert.ThrowsAsync<RpcException>(() =>
-            registry.Client.DelegateIdsAsync(new deligate_input(), CancellationToken)
+            registry.Client.RequestKeyHandoverAsync(new deligate_input(), CancellationToken)
         );
     }
 

@@ -22,8 +22,8 @@ public sealed class RegistryTableManagerTests
         {
             var disk = new MemoryDisk();
             var manager = CreateManager(disk);
-            manager.Register(NodeAddress);
-            manager.Register(NodeAddress);
+            manager.RegisterNode(NodeAddress);
+            manager.RegisterNode(NodeAddress);
             disk.InjectPermanentFailure(run % 12);
             var acknowledged = ModifyUntilDiskFails(manager, run);
             disk.SimulatePowerLoss(random);
@@ -44,14 +44,14 @@ public sealed class RegistryTableManagerTests
     public void Full_disk_leaves_the_table_and_the_next_ID_unchanged()
     {
         var manager = CreateManager(_disk);
-        Assert.Equal(24, manager.Register(NodeAddress)!.Id);
+        Assert.Equal(24, manager.RegisterNode(NodeAddress)!.Id);
         _disk.CapacityBytes = 0;
-        Assert.Throws<DiskFullException>(() => manager.Register(NodeAddress));
-        Assert.Throws<DiskFullException>(() => manager.Remove(24));
+        Assert.Throws<DiskFullException>(() => manager.RegisterNode(NodeAddress));
+        Assert.Throws<DiskFullException>(() => manager.RemoveNode(24));
         Assert.Equal([24], manager.Table.Nodes.Select(node => node.Id));
         _disk.CapacityBytes = long.MaxValue;
-        Assert.Equal(26, manager.Register(NodeAddress)!.Id);
-        Assert.True(manager.Remove(24));
+        Assert.Equal(26, manager.RegisterNode(NodeAddress)!.Id);
+        Assert.True(manager.RemoveNode(24));
         Assert.Equal([26], new RegistryTableFile(_disk).Load()!.Nodes.Select(node => node.Id));
     }
 
@@ -59,14 +59,14 @@ public sealed class RegistryTableManagerTests
     public void Remove_ignores_a_node_whose_ID_was_reassigned()
     {
         var manager = CreateManager(_disk, bits: 1);
-        var first = manager.Register(NodeAddress)!;
-        Assert.True(manager.Remove(first));
-        Assert.False(manager.Remove(first));
-        manager.Register(NodeAddress);
-        manager.Register(NodeAddress);
-        Assert.Null(manager.Register(NodeAddress));
+        var first = manager.RegisterNode(NodeAddress)!;
+        Assert.True(manager.RemoveNode(first));
+        Assert.False(manager.RemoveNode(first));
+        manager.RegisterNode(NodeAddress);
+        manager.RegisterNode(NodeAddress);
+        Assert.Null(manager.RegisterNode(NodeAddress));
         Assert.NotNull(manager.Table.Find(first.Id));
-        Assert.False(manager.Remove(first));
+        Assert.False(manager.RemoveNode(first));
     }
 
     private static RegistryTableManager CreateManager(MemoryDisk disk, int bits = 5) =>
@@ -79,12 +79,12 @@ public sealed class RegistryTableManagerTests
         {
             if (run % 2 == 0)
             {
-                manager.Remove(24);
+                manager.RemoveNode(24);
             }
 
-            manager.Register(NodeAddress);
-            manager.Register(NodeAddress);
-            manager.Register(NodeAddress);
+            manager.RegisterNode(NodeAddress);
+            manager.RegisterNode(NodeAddress);
+            manager.RegisterNode(NodeAddress);
         }
         catch (IOException)
         {

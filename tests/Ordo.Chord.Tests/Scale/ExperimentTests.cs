@@ -13,8 +13,8 @@ public sealed class ExperimentTests
 {
     private const ulong Seed = 1;
 
-    private static readonly int NodeCount = TestRun.ChooseRounds(defaultTier: 200, higherTiers: 500);
-    private static readonly Ordo.Chord.Simulator.Experiments.ExperimentScale SmallScale = new(
+    private static readonly int NodeCount = TestRun.ChooseRoundCountByTier(defaultTier: 200, higherTiers: 500);
+    private static readonly Ordo.Chord.Simulator.Experiments.ExperimentSettings SmallScale = new(
         NodeCount,
         Seed,
         TextWriter.Null

@@ -8,7 +8,7 @@ namespace Ordo.Chord.Tests.Scale;
 /// </summary>
 public sealed class SvgChartTests
 {
-    private static readonly XNamespace Svg = "http://www.w3.org/2000/svg";
+    private static readonly XNamespace SvgNamespace = "http://www.w3.org/2000/svg";
 
     [Fact]
     public void Chart_has_accessible_labels_and_supports_dark_mode()
@@ -25,10 +25,14 @@ public sealed class SvgChartTests
 
         Assert.Equal("img", root.Attribute("role")!.Value);
         Assert.Equal("title description", root.Attribute("aria-labelledby")!.Value);
-        Assert.Equal("What & how", root.Element(Svg + "title")!.Value);
-        Assert.Equal("In a sentence.", root.Element(Svg + "desc")!.Value);
-        Assert.Contains("prefers-color-scheme: dark", root.Element(Svg + "style")!.Value, StringComparison.Ordinal);
-        Assert.Contains("a < b & \"c\"", root.Descendants(Svg + "text").Select(static text => text.Value));
+        Assert.Equal("What & how", root.Element(SvgNamespace + "title")!.Value);
+        Assert.Equal("In a sentence.", root.Element(SvgNamespace + "desc")!.Value);
+        Assert.Contains(
+            "prefers-color-scheme: dark",
+            root.Element(SvgNamespace + "style")!.Value,
+            StringComparison.Ordinal
+        );
+        Assert.Contains("a < b & \"c\"", root.Descendants(SvgNamespace + "text").Select(static text => text.Value));
         Assert.DoesNotContain("NaN", root.ToString(), StringComparison.Ordinal);
     }
 
@@ -42,7 +46,7 @@ public sealed class SvgChartTests
 
         int CountMarkers(ChartLineKind kind) =>
             Render(CreateChart(new ChartLine("line", kind, points)))
-                .Descendants(Svg + "path")
+                .Descendants(SvgNamespace + "path")
                 .Count(static path => path.Attribute("class")!.Value.StartsWith("mark", StringComparison.Ordinal));
     }
 

@@ -16,8 +16,8 @@ public sealed class CheckerTests
     {
         var ring = new SimulatedRingHarness();
         var nodes = ring.CreateNodes(5);
-        Assert.Null(ring.Violation);
-        nodes[0].Machine.Table.Remove(nodes[0].Machine.Table.Successor);
+        Assert.Null(ring.RingViolation);
+        nodes[0].ChordNode.RoutingTable.Remove(nodes[0].ChordNode.RoutingTable.Successor);
         Assert.Contains(
             "behind it instead of",
             new SingleRingChecker().Validate(new GlobalRingState(ring.World)),
@@ -34,18 +34,18 @@ public sealed class CheckerTests
         ring.SaveKeys(nodes[0], 1);
         var view = new GlobalRingState(ring.World);
         var name = new EntryName(IdSpace.Sha1.HashKey("key 0"), "key 0");
-        var replicas = nodes.Where(node => node.Machine.Store.Find(name) is not null).ToList();
-        var nonReplica = nodes.Find(node => node.Machine.Store.Find(name) is null)!;
-        var entry = replicas[0].Machine.Store.Find(name)!;
+        var replicas = nodes.Where(node => node.ChordNode.Store.Find(name) is not null).ToList();
+        var nonReplica = nodes.Find(node => node.ChordNode.Store.Find(name) is null)!;
+        var entry = replicas[0].ChordNode.Store.Find(name)!;
         Assert.Equal(3, replicas.Count);
         Assert.Null(new ReplicaPlacementChecker().Validate(view));
 
-        nonReplica.Machine.Store.Merge(entry, default);
+        nonReplica.ChordNode.Store.MergeEntry(entry, default);
         Assert.NotNull(new ReplicaPlacementChecker().Validate(view));
-        nonReplica.Machine.Store.Delete(entry);
-        replicas[1].Machine.Store.Delete(entry);
+        nonReplica.ChordNode.Store.Delete(entry);
+        replicas[1].ChordNode.Store.Delete(entry);
         Assert.NotNull(new ReplicaPlacementChecker().Validate(view));
-        replicas[1].Machine.Store.Merge(StoreEntry.CreateNextVersion(entry, name, "newer", 5, 0), default);
+        replicas[1].ChordNode.Store.MergeEntry(StoreEntry.CreateNextVersion(entry, name, "newer", 5, 0), default);
         Assert.NotNull(new ReplicaPlacementChecker().Validate(view));
     }
 
@@ -55,7 +55,7 @@ public sealed class CheckerTests
         var ring = new SimulatedRingHarness();
         var nodes = StableRingBuilder.Build(ring.World, 3);
         nodes[1]
-            .Execute(
+            .InvokeAndDrainOutbox(
                 (node, now) => node.InitializeRoutingTable(now, nodes[1].Self, [nodes[2].Self, nodes[0].Self], [])
             );
         Assert.Throws<InvariantViolationException>(() => LookupChecker.Check(ring.World, new SeededRandom(1), 20));

@@ -22,7 +22,7 @@ internal sealed class FakeRingInspector : IRingInspector
     public FakeRingInspector(int bits, params int[] nodes)
         : this(
             new IdSpace(bits, KeyHashAlgorithm.Adler32),
-            [.. nodes.Select(node => new IdSpace(bits, KeyHashAlgorithm.Adler32).FromNumber(node))]
+            [.. nodes.Select(node => new IdSpace(bits, KeyHashAlgorithm.Adler32).NumberToId(node))]
         ) { }
 
     private FakeRingInspector(IdSpace space, IReadOnlyList<RingId> nodes)
@@ -53,28 +53,28 @@ internal sealed class FakeRingInspector : IRingInspector
             [.. Enumerable.Range(0, count).Select(index => IdSpace.Sha1.HashNodeAddress($"10.0.0.1:{index}", 0))]
         );
 
-    public string FormatId(int number) => _space.FromNumber(number).ToString();
+    public string FormatId(int number) => _space.NumberToId(number).ToString();
 
-    public void Join(int number, string address, long keys = 0) =>
-        SetNode(_space.FromNumber(number), (address, keys, NodeSummary.LiveState));
+    public void AddNode(int number, string address, long keys = 0) =>
+        SetNode(_space.NumberToId(number), (address, keys, NodeSummary.LiveState));
 
     public void MarkUnresponsive(int number) =>
         SetNode(
-            _space.FromNumber(number),
-            (_nodes[_space.FromNumber(number)].Address, 0, NodeSummary.UnresponsiveState)
+            _space.NumberToId(number),
+            (_nodes[_space.NumberToId(number)].Address, 0, NodeSummary.UnresponsiveState)
         );
 
-    public void Leave(int number)
+    public void RemoveNode(int number)
     {
         lock (_lock)
         {
-            _nodes.Remove(_space.FromNumber(number));
+            _nodes.Remove(_space.NumberToId(number));
             _sortedIds = [.. _nodes.Keys.Order()];
         }
     }
 
     /// <summary>Saves a text under a key at its owner.</summary>
-    public void Save(string key, string text)
+    public void SaveKey(string key, string text)
     {
         lock (_lock)
         {
@@ -97,7 +97,7 @@ internal sealed class FakeRingInspector : IRingInspector
             GetRingCallCount++;
             var nodes = _sortedIds.Select(id => new NodeSummary(
                 id.ToString(),
-                _space.Format(id),
+                _space.FormatId(id),
                 id.RingFraction,
                 _nodes[id].Address,
                 _nodes[id].Keys,
@@ -108,7 +108,7 @@ internal sealed class FakeRingInspector : IRingInspector
                 new RingInfo(
                     _self.ToString(),
                     _space.Bits,
-                    _space.Hash == KeyHashAlgorithm.Adler32 ? "registry" : "ring",
+                    _space.HashAlgorithm == KeyHashAlgorithm.Adler32 ? "registry" : "ring",
                     3,
                     [.. nodes],
                     Error
@@ -134,7 +134,7 @@ internal sealed class FakeRingInspector : IRingInspector
             return Task.FromResult<NodeDetails?>(
                 new NodeDetails(
                     id,
-                    _space.Format(node),
+                    _space.FormatId(node),
                     nodeState.Address,
                     predecessor.ToString(),
                     [.. successors],
@@ -173,7 +173,7 @@ internal sealed class FakeRingInspector : IRingInspector
             return Task.FromResult(
                 new LookupInfo(
                     key,
-                    _space.Format(keyId),
+                    _space.FormatId(keyId),
                     keyId.RingFraction,
                     [.. path.Select(node => node.ToString())],
                     owner.ToString(),

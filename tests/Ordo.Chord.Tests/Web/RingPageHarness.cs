@@ -23,7 +23,7 @@ internal sealed class RingPageHarness : IAsyncDisposable
     public IPage Page { get; }
 
     /// <summary>The nodes of the picture.</summary>
-    public ILocator Nodes => Locate("#ring circle.node");
+    public ILocator NodeCircles => Locate("#ring circle.node");
 
     public static async Task<RingPageHarness> OpenAsync(
         ChromiumFixture chromium,

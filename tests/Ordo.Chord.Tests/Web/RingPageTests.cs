@@ -18,9 +18,9 @@ public sealed class RingPageTests(ChromiumFixture chromium) : IClassFixture<Chro
     public async Task Diagram_shows_every_node_with_its_ID_and_key_count()
     {
         var ring = new FakeRingInspector(5, NodeIds);
-        ring.Save("Kazan", "This is text for Kazan");
+        ring.SaveKey("Kazan", "This is text for Kazan");
         await using var page = await RingPageHarness.OpenAsync(chromium, ring);
-        await Expect(page.Nodes).ToHaveCountAsync(6);
+        await Expect(page.NodeCircles).ToHaveCountAsync(6);
         foreach (var node in NodeIds)
         {
             await Expect(page.LocateLabel(node)).ToHaveTextAsync(node == 24 ? "241 key" : $"{node}0 keys");
@@ -50,7 +50,7 @@ public sealed class RingPageTests(ChromiumFixture chromium) : IClassFixture<Chro
     public async Task Lookup_shows_its_path_and_result()
     {
         var ring = new FakeRingInspector(5, NodeIds);
-        ring.Save("alpha", "This is text for alpha");
+        ring.SaveKey("alpha", "This is text for alpha");
         await using var page = await RingPageHarness.OpenAsync(chromium, ring);
         await page.LookupAsync("alpha");
         await Expect(page.Locate("#result .summary")).ToHaveTextAsync("alpha → ID 7 → node 16, 2 hops");
@@ -69,7 +69,7 @@ public sealed class RingPageTests(ChromiumFixture chromium) : IClassFixture<Chro
     public async Task Keys_with_markup_or_Unicode_are_displayed_literally(string key)
     {
         var ring = new FakeRingInspector(5, NodeIds);
-        ring.Save(key, $"the text of {key}");
+        ring.SaveKey(key, $"the text of {key}");
         await using var page = await RingPageHarness.OpenAsync(chromium, ring);
         await page.LookupAsync(key);
         await Expect(page.Locate("#result .summary bdi")).ToHaveTextAsync(key);
@@ -91,14 +91,14 @@ public sealed class RingPageTests(ChromiumFixture chromium) : IClassFixture<Chro
     {
         var ring = new FakeRingInspector(5, NodeIds);
         await using var page = await RingPageHarness.OpenAsync(chromium, ring);
-        await Expect(page.Nodes).ToHaveCountAsync(6);
-        ring.Join(9, "127.0.0.1:20009");
+        await Expect(page.NodeCircles).ToHaveCountAsync(6);
+        ring.AddNode(9, "127.0.0.1:20009");
         await Expect(page.LocateNode(9)).ToHaveCountAsync(1);
         await Expect(page.Locate("#log")).ToContainTextAsync("node 9 joined");
         ring.MarkUnresponsive(31);
         await Expect(page.LocateNode(31)).ToContainClassAsync("unresponsive");
         await Expect(page.Locate("#log")).ToContainTextAsync("node 31 became unresponsive");
-        ring.Leave(31);
+        ring.RemoveNode(31);
         await Expect(page.LocateNode(31)).ToHaveCountAsync(0);
         await Expect(page.Locate("#log")).ToContainTextAsync("node 31 went");
     }
@@ -152,7 +152,7 @@ public sealed class RingPageTests(ChromiumFixture chromium) : IClassFixture<Chro
         await page.LookupAsync("Kazan");
         await Expect(page.Locate("#result"))
             .ToHaveTextAsync("The node does not answer. Try again when the page is live.");
-        ring.Join(9, "127.0.0.1:20009");
+        ring.AddNode(9, "127.0.0.1:20009");
         await page.StartHostAsync();
         await Expect(page.Locate("#state")).ToHaveTextAsync("live");
         await Expect(page.LocateNode(9)).ToHaveCountAsync(1);
@@ -183,7 +183,7 @@ public sealed class RingPageTests(ChromiumFixture chromium) : IClassFixture<Chro
                 ViewportSize = new() { Width = 360, Height = 740 },
             }
         );
-        await Expect(page.Nodes).ToHaveCountAsync(20);
+        await Expect(page.NodeCircles).ToHaveCountAsync(20);
         await page.LookupAsync(new string('x', 500));
         await Expect(page.Locate("#result .summary")).ToBeVisibleAsync();
         Assert.Equal(360, await page.Page.EvaluateAsync<int>("document.documentElement.scrollWidth"));

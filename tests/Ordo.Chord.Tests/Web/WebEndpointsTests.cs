@@ -89,7 +89,7 @@ public sealed partial class WebEndpointsTests : IAsyncLifetime
     [Fact]
     public async Task Ring_node_and_lookup_endpoints_return_camel_case_JSON()
     {
-        _ring.Save("\"<b>🦊", "a text");
+        _ring.SaveKey("\"<b>🦊", "a text");
         Assert.Equal(6, (await GetJsonAsync("/api/ring")).GetProperty("nodes").GetArrayLength());
         var node = await GetJsonAsync($"/api/node/{_ring.FormatId(24).ToUpperInvariant()}");
         Assert.Equal(
@@ -154,7 +154,7 @@ public sealed partial class WebEndpointsTests : IAsyncLifetime
     {
         await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => GetJsonAsync("/api/ring")));
         Assert.Equal(1, _ring.GetRingCallCount);
-        _ring.Join(9, "127.0.0.1:20009");
+        _ring.AddNode(9, "127.0.0.1:20009");
         _time.Advance(TimeSpan.FromSeconds(0.5));
         Assert.Equal(7, (await GetJsonAsync("/api/ring")).GetProperty("nodes").GetArrayLength());
     }

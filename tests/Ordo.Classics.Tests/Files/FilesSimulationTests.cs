@@ -20,13 +20,13 @@ public sealed class FilesSimulationTests
 
     [Fact]
     public void Detects_servers_that_lose_their_last_records() =>
-        AssertCaught(FilesScenario.TotalOrderInvariant, (options, records) =>
+        AssertBugDetected(FilesScenario.TotalOrderInvariant, (options, records) =>
             new FilesNode(options, [.. records.SkipLast(6)])
         );
 
     [Fact]
     public void Detects_empty_servers_that_vote() =>
-        AssertCaught(
+        AssertBugDetected(
             FilesScenario.TotalOrderInvariant,
             WithRewrittenMessages(message =>
                 message is FollowerInfo { AcceptedEpoch: 0 } info ? [info with { AcceptedEpoch = 1 }] : [message]
@@ -35,36 +35,41 @@ public sealed class FilesSimulationTests
 
     [Fact]
     public void Detects_a_success_response_without_a_commit() =>
-        AssertCaught(FilesScenario.DurabilityInvariant, WithResponseText("OUTCOME UNKNOWN", replacement: "WROTE"));
+        AssertBugDetected(
+            FilesScenario.DurabilityInvariant,
+            WithReplacedResponseText("OUTCOME UNKNOWN", replacement: "WROTE")
+        );
 
     [Fact]
     public void Detects_a_no_quorum_response_for_a_command_that_commits() =>
-        AssertCaught(
+        AssertBugDetected(
             FilesScenario.RejectedNeverCommitsInvariant,
-            WithResponseText("OUTCOME UNKNOWN", replacement: "NO QUORUM")
+            WithReplacedResponseText("OUTCOME UNKNOWN", replacement: "NO QUORUM")
         );
 
     [Fact]
     public void Detects_a_request_that_is_applied_twice() =>
-        AssertCaught(
+        AssertBugDetected(
             FilesScenario.NoDuplicatesInvariant,
             WithRewrittenMessages(message => message is TransactionRequest ? [message, message] : [message])
         );
 
     [Fact]
     public void Detects_two_leaders_in_one_epoch_when_servers_lose_their_epochs() =>
-        AssertCaught(FilesScenario.OneLeaderPerEpochInvariant, (options, _) => new FilesNode(options, records: []));
+        AssertBugDetected(FilesScenario.OneLeaderPerEpochInvariant, (options, _) =>
+            new FilesNode(options, records: [])
+        );
 
     [Fact]
     public void Detects_a_winner_that_never_sends_the_coordinator_message() =>
-        AssertCaught(
+        AssertBugDetected(
             FilesScenario.ProgressInvariant,
             WithRewrittenMessages(message => message is CoordinatorMessage ? [] : [message])
         );
 
     [Fact]
     public void Detects_a_bootstrap_over_an_existing_history() =>
-        AssertCaught(
+        AssertBugDetected(
             FilesBootstrapScenario.NoBootstrapOverHistoryInvariant,
             WithRewrittenMessages(message => message is ElectionMessage { ClusterId: not 0 } ? [] : [message]),
             FilesBootstrapScenario.Run
@@ -72,13 +77,13 @@ public sealed class FilesSimulationTests
 
     [Fact]
     public void Detects_servers_that_discard_their_committed_history() =>
-        AssertCaught(
+        AssertBugDetected(
             FilesBootstrapScenario.NoDiscardedHistoryInvariant,
             (options, records) => new FilesNode(options, [.. records.Take(1)]),
             FilesBootstrapScenario.Run
         );
 
-    private static FilesScenario.NodeFactory WithResponseText(string text, string replacement) =>
+    private static FilesScenario.NodeFactory WithReplacedResponseText(string text, string replacement) =>
         WithRewrittenMessages(message =>
             message is ClientResponse response
                 ? [new ClientResponse(response.Text.Replace(text, replacement, StringComparison.Ordinal))]
@@ -87,12 +92,15 @@ public sealed class FilesSimulationTests
 
     private static FilesScenario.NodeFactory WithRewrittenMessages(Func<Message, Message[]> rewrite) =>
         (options, records) =>
-            new BuggyNode<Message>(new FilesNode(options, records)) { Rewrite = (message, _) => rewrite(message) };
+            new BuggyNode<Message>(new FilesNode(options, records))
+            {
+                RewriteMessage = (message, _) => rewrite(message),
+            };
 
-    private static void AssertCaught(string invariant, FilesScenario.NodeFactory createNode) =>
-        AssertCaught(invariant, createNode, FilesScenario.Run);
+    private static void AssertBugDetected(string invariant, FilesScenario.NodeFactory createNode) =>
+        AssertBugDetected(invariant, createNode, FilesScenario.Run);
 
-    private static void AssertCaught(
+    private static void AssertBugDetected(
         string invariant,
         FilesScenario.NodeFactory createNode,
         Action<ulong, TextWriter?, FilesScenario.NodeFactory> run

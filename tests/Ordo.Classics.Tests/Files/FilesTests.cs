@@ -27,7 +27,7 @@ public sealed class FilesTests : IAsyncDisposable
     [Fact]
     public async Task Every_server_returns_the_published_responses_to_the_published_script()
     {
-        await StartAsync(0, 1, 2);
+        await StartServersAsync(0, 1, 2);
         foreach (var server in Enumerable.Range(0, 3))
         {
             Assert.Equal(
@@ -61,7 +61,7 @@ public sealed class FilesTests : IAsyncDisposable
     [Fact]
     public async Task Cluster_survives_a_killed_leader_which_catches_up_after_its_restart()
     {
-        await StartAsync(0, 1, 2);
+        await StartServersAsync(0, 1, 2);
         await SendWithPythonClientAsync(0, "create a", "append a one");
         var leader = _servers[0]!.OutputLines.Last(IsLeaderLine)[^1] - '0';
         int[] survivors = [(leader + 1) % 3, (leader + 2) % 3];
@@ -72,7 +72,7 @@ public sealed class FilesTests : IAsyncDisposable
 
         // The server is given its own history file, which is out of date and ends in the middle of a line.
         File.AppendAllText(_folder[$"server_{leader}.history"], "append a tw");
-        Launch(leader, $"server_{leader}.history");
+        LaunchServer(leader, $"server_{leader}.history");
         await _servers[leader]!.WaitForOutputLineAsync(line =>
             line.Contains("history file is not used", StringComparison.Ordinal)
         );
@@ -122,15 +122,15 @@ public sealed class FilesTests : IAsyncDisposable
             line.StartsWith("SERVER: Saved the previous", StringComparison.Ordinal)
         );
         await restarted.WaitForOutputLineAsync(IsLeaderLine);
-        Assert.Contains("READING", await SendDirectlyAsync(leader, "read before"));
-        Assert.Contains("READING", await SendDirectlyAsync(leader, "read after"));
+        Assert.Contains("READING", await SendCommandOverTcpAsync(leader, "read before"));
+        Assert.Contains("READING", await SendCommandOverTcpAsync(leader, "read after"));
         Assert.Equal(0, await servers.StopAsync());
     }
 
     [Fact]
     public async Task Suspended_leader_is_replaced_and_rejoins_as_a_follower()
     {
-        await StartAsync(0, 1, 2);
+        await StartServersAsync(0, 1, 2);
         var leader = _servers[0]!.OutputLines.Last(IsLeaderLine)[^1] - '0';
 
         UnixProcess.Suspend(_servers[leader]!.Id);
@@ -150,19 +150,19 @@ public sealed class FilesTests : IAsyncDisposable
     [Fact]
     public async Task Cluster_recovers_after_all_servers_are_killed_and_one_is_wiped()
     {
-        await StartAsync(0, 1, 2);
+        await StartServersAsync(0, 1, 2);
         await SendWithPythonClientAsync(0, "create a", "append a one");
         await WaitForEqualHistoriesAsync(0, 1, 2);
         await Task.WhenAll(_servers.Select(server => server!.KillAsync()));
         DeleteDataDirectories(2);
 
-        await StartAsync(0);
+        await StartServersAsync(0);
         Assert.Equal(
             [@"""SERVER: READING FILE 'a':\none\n""", @"""    SERVER: ERROR: NO QUORUM, 'create b' NOT COMMITTED\n"""],
             await SendWithPythonClientAsync(0, "read a", "create b")
         );
 
-        await StartAsync(1, 2);
+        await StartServersAsync(1, 2);
         Assert.Equal([@"""SERVER: READING FILE 'a':\none\n"""], await SendWithPythonClientAsync(2, "read a"));
         Assert.Equal(ReadHistory(0), File.ReadAllText(_folder["server_2.history.old1"]));
     }
@@ -170,27 +170,27 @@ public sealed class FilesTests : IAsyncDisposable
     [Fact]
     public async Task Server_that_missed_a_new_bootstrap_keeps_a_restorable_history()
     {
-        await StartAsync(0, 1, 2);
+        await StartServersAsync(0, 1, 2);
         await CreateFileAsync(2, "old");
         await Task.WhenAll(_servers.Select(server => server!.KillAsync()));
         DeleteDataDirectories(0, 1);
-        await StartAsync(0, 1);
+        await StartServersAsync(0, 1);
         await CreateFileAsync(0, "new");
         await CreateFileAsync(0, "newer");
 
-        Launch(2);
+        LaunchServer(2);
         await _servers[2]!.WaitForOutputLineAsync(line =>
             line.Contains("belongs to another cluster", StringComparison.Ordinal)
         );
-        Assert.Contains("READING", await SendDirectlyAsync(2, "read old"));
+        Assert.Contains("READING", await SendCommandOverTcpAsync(2, "read old"));
 
         // These are the steps that the message gives.
         File.Copy(_folder["server_2.history"], _folder["chosen.history"]);
         await Task.WhenAll(_servers.Select(server => server!.KillAsync()));
         DeleteDataDirectories(0, 1, 2);
-        Array.ForEach([0, 1, 2], server => Launch(server, "chosen.history"));
+        Array.ForEach([0, 1, 2], server => LaunchServer(server, "chosen.history"));
         await _servers[0]!.WaitForOutputLineAsync(IsLeaderLine);
-        Assert.Contains("READING", await SendDirectlyAsync(0, "read old"));
+        Assert.Contains("READING", await SendCommandOverTcpAsync(0, "read old"));
     }
 
     [Fact]
@@ -201,24 +201,24 @@ public sealed class FilesTests : IAsyncDisposable
         commands.AddRange(Enumerable.Repeat($"append large {text}", 20_000));
         commands.Add("append marker complete");
         File.WriteAllLines(_folder["old.history"], commands.Select((command, counter) => $"{command} 0 {counter}"));
-        Launch(0, "old.history");
+        LaunchServer(0, "old.history");
         await _servers[0]!.WaitForOutputLineAsync(line =>
             line.StartsWith("SERVER: Loaded 20003", StringComparison.Ordinal)
         );
-        await StartAsync(1);
+        await StartServersAsync(1);
 
-        Launch(2);
+        LaunchServer(2);
         await _servers[2]!.WaitForOutputLineAsync(IsListeningLine);
         var response = "";
         await Eventually.TrueAsync("server 2 has the marker", async () =>
         {
-            response = await SendDirectlyAsync(2, "read marker");
+            response = await SendCommandOverTcpAsync(2, "read marker");
             return !response.Contains("NOT IN FILESYSTEM", StringComparison.Ordinal);
         });
 
         Assert.Equal("SERVER: READING FILE 'marker':\ncomplete\n", response);
         var contents = string.Concat(Enumerable.Repeat($"{text}\n", 20_000));
-        Assert.Equal($"SERVER: READING FILE 'large':\n{contents}", await SendDirectlyAsync(2, "read large"));
+        Assert.Equal($"SERVER: READING FILE 'large':\n{contents}", await SendCommandOverTcpAsync(2, "read large"));
         await CreateFileAsync(2, "new");
         Assert.StartsWith(File.ReadAllText(_folder["old.history"]) + "create new ", ReadHistory(2));
     }
@@ -226,8 +226,8 @@ public sealed class FilesTests : IAsyncDisposable
     [Fact]
     public async Task Legacy_follower_receives_election_and_broadcast_on_the_correct_ports()
     {
-        await using var peer = await StartPeerAsync("follower", number: 0, otherServer: 2);
-        await StartAsync(2);
+        await using var peer = await StartLegacyPeerAsync("follower", number: 0, otherServer: 2);
+        await StartServersAsync(2);
         await _servers[2]!.WaitForOutputLineAsync(line => line == "I AM THE LEADER");
 
         // The third server is down, so the change needs the acknowledgment of the peer.
@@ -249,8 +249,8 @@ public sealed class FilesTests : IAsyncDisposable
     [Fact]
     public async Task Unresponsive_legacy_leader_receives_the_request_and_the_outcome_is_unknown()
     {
-        await using var peer = await StartPeerAsync("leader", number: 2, otherServer: 0);
-        await StartAsync(0);
+        await using var peer = await StartLegacyPeerAsync("leader", number: 2, otherServer: 0);
+        await StartServersAsync(0);
         await _servers[0]!.WaitForOutputLineAsync(line => line == $"{LeaderLinePrefix}2");
 
         Assert.Equal(
@@ -268,7 +268,7 @@ public sealed class FilesTests : IAsyncDisposable
     [Fact]
     public async Task Malformed_input_and_idle_connections_do_not_stop_the_service()
     {
-        await StartAsync(0, 1);
+        await StartServersAsync(0, 1);
         const string hugeNumber = "4611686018427387903";
         string[] payloads =
         [
@@ -307,7 +307,7 @@ public sealed class FilesTests : IAsyncDisposable
                 ],
                 await SendWithPythonClientAsync(0, "format c:", $"append a {new string('x', 100_000)}")
             );
-            await StartAsync(2);
+            await StartServersAsync(2);
             await CreateFileAsync(2, "b");
             Assert.All(_servers, server => Assert.Empty(server!.ErrorLines));
         }
@@ -323,7 +323,7 @@ public sealed class FilesTests : IAsyncDisposable
     [Fact]
     public async Task Rejects_a_data_directory_in_use_or_of_another_version_or_configuration()
     {
-        await StartAsync(0);
+        await StartServersAsync(0);
         Assert.Contains("is in use by another process", await GetStartupErrorAsync(0));
         Assert.Equal(0, await _servers[0]!.StopAsync());
 
@@ -368,7 +368,7 @@ public sealed class FilesTests : IAsyncDisposable
     [Tier(TestTier.Default)]
     public async Task Interactive_client_prints_the_published_output()
     {
-        await StartAsync(0, 1);
+        await StartServersAsync(0, 1);
         var client = await TestProcess.RunAsync(
             _folder.Path,
             Repository.OrdoExecutable,
@@ -398,7 +398,7 @@ public sealed class FilesTests : IAsyncDisposable
     [Fact]
     public async Task Client_on_a_server_port_is_directed_to_the_client_port()
     {
-        await StartAsync(0);
+        await StartServersAsync(0);
         foreach (var port in (int[])[ServerPort(0), LeaderPort(0)])
         {
             var client = await TestProcess.RunAsync(
@@ -472,7 +472,7 @@ public sealed class FilesTests : IAsyncDisposable
         }
     }
 
-    private void Launch(int server, params string[] historyFile)
+    private void LaunchServer(int server, params string[] historyFile)
     {
         var process = TestProcess.StartOrdo(
             _folder.Path,
@@ -483,14 +483,14 @@ public sealed class FilesTests : IAsyncDisposable
     }
 
     /// <summary>Starts servers. If a quorum is running then, it also waits until they have a leader.</summary>
-    private async Task StartAsync(params int[] servers)
+    private async Task StartServersAsync(params int[] servers)
     {
         foreach (var server in servers)
         {
-            Launch(server);
+            LaunchServer(server);
         }
 
-        var hasQuorum = _servers.Count(server => server is { Exited.IsCompleted: false }) > 1;
+        var hasQuorum = _servers.Count(server => server is { ExitCodeTask.IsCompleted: false }) > 1;
         foreach (var server in servers)
         {
             await _servers[server]!.WaitForOutputLineAsync(hasQuorum ? IsLeaderLine : IsListeningLine);
@@ -504,7 +504,7 @@ public sealed class FilesTests : IAsyncDisposable
         return Assert.Single(result.ErrorLines);
     }
 
-    private async Task<TestProcess> StartPeerAsync(string role, int number, int otherServer)
+    private async Task<TestProcess> StartLegacyPeerAsync(string role, int number, int otherServer)
     {
         int[] numbers =
         [
@@ -531,7 +531,7 @@ public sealed class FilesTests : IAsyncDisposable
     }
 
     /// <summary>Unlike the Python client, this reads a response of any length.</summary>
-    private async Task<string> SendDirectlyAsync(int server, string command)
+    private async Task<string> SendCommandOverTcpAsync(int server, string command)
     {
         using var client = new TcpClient("127.0.0.1", ClientPort(server));
         using var reader = new StreamReader(client.GetStream());
@@ -544,7 +544,10 @@ public sealed class FilesTests : IAsyncDisposable
     /// <summary>Repeats the command until the file exists, because an election may outlast a command.</summary>
     private Task CreateFileAsync(int server, string file) =>
         Eventually.TrueAsync($"server {server} creates {file}", async () =>
-            (await SendDirectlyAsync(server, $"create {file}")).Contains($"FILE '{file}'", StringComparison.Ordinal)
+            (await SendCommandOverTcpAsync(server, $"create {file}")).Contains(
+                $"FILE '{file}'",
+                StringComparison.Ordinal
+            )
         );
 
     private Task WaitForEqualHistoriesAsync(params int[] servers) =>

@@ -14,25 +14,25 @@ public sealed class ForgedMessageTests
     public void Follower_without_the_leader_token_cannot_complete_a_quorum()
     {
         var cluster = new ScriptedCluster();
-        cluster.Start(0, 1, 2);
-        cluster.Execute(0, "create a");
-        cluster.Kill(1);
-        cluster.Kill(2);
-        cluster.Run(seconds: 2);
+        cluster.StartServers(0, 1, 2);
+        cluster.ExecuteCommand(0, "create a");
+        cluster.KillServer(1);
+        cluster.KillServer(2);
+        cluster.RunForSeconds(seconds: 2);
 
         // If server 0 adopted this epoch, its outdated history would outrank that of the others.
-        cluster.Deliver(
+        cluster.DeliverMessage(
             1,
             0,
             new FollowerInfo(new ElectionRank(1, default), SessionId: 7, AcceptedEpoch: 99, 0, 0, LeaderToken: 7)
         );
-        cluster.Deliver(1, 0, new EpochAck());
-        cluster.Kill(0);
-        cluster.Start(1, 2);
-        cluster.Execute(1, "create b");
-        cluster.Start(0);
+        cluster.DeliverMessage(1, 0, new EpochAck());
+        cluster.KillServer(0);
+        cluster.StartServers(1, 2);
+        cluster.ExecuteCommand(1, "create b");
+        cluster.StartServers(0);
 
-        Assert.Contains("ALREADY EXISTS", cluster.Execute(0, "create b"));
+        Assert.Contains("ALREADY EXISTS", cluster.ExecuteCommand(0, "create b"));
     }
 
     [Theory]
@@ -41,58 +41,58 @@ public sealed class ForgedMessageTests
     public void Epochs_raised_in_several_steps_do_not_exclude_a_server(int stepCount)
     {
         var cluster = new ScriptedCluster();
-        cluster.Start(0, 1, 2);
-        cluster.Execute(0, "create a");
-        cluster.Kill(1);
-        cluster.Kill(2);
-        cluster.Run(seconds: 2);
+        cluster.StartServers(0, 1, 2);
+        cluster.ExecuteCommand(0, "create a");
+        cluster.KillServer(1);
+        cluster.KillServer(2);
+        cluster.RunForSeconds(seconds: 2);
         for (var step = 1; step <= stepCount; step++)
         {
             var epoch = step * (uint.MaxValue - 1L);
-            cluster.Deliver(
+            cluster.DeliverMessage(
                 1,
                 0,
                 new FollowerInfo(new ElectionRank(1, default), SessionId: 7, epoch, 0, 0, cluster.GetLeaderToken(0))
             );
-            cluster.Run(seconds: 2);
+            cluster.RunForSeconds(seconds: 2);
             Assert.Contains((0, 1, new NewEpoch(epoch + 1)), cluster.SentMessages);
         }
 
-        cluster.Kill(0);
-        cluster.Start(1, 2);
-        cluster.Execute(1, "create b");
-        cluster.Start(0);
-        cluster.Run(seconds: 3 * stepCount);
-        Assert.Contains("ALREADY EXISTS", cluster.Execute(0, "create b"));
+        cluster.KillServer(0);
+        cluster.StartServers(1, 2);
+        cluster.ExecuteCommand(1, "create b");
+        cluster.StartServers(0);
+        cluster.RunForSeconds(seconds: 3 * stepCount);
+        Assert.Contains("ALREADY EXISTS", cluster.ExecuteCommand(0, "create b"));
 
         // An empty server can still join, although the epoch is now far ahead of its own.
-        cluster.Kill(1, losesDisk: true);
-        cluster.Start(1);
-        cluster.Run(seconds: 2 * stepCount);
-        Assert.Contains("ALREADY EXISTS", cluster.Execute(1, "create b"));
+        cluster.KillServer(1, losesDisk: true);
+        cluster.StartServers(1);
+        cluster.RunForSeconds(seconds: 2 * stepCount);
+        Assert.Contains("ALREADY EXISTS", cluster.ExecuteCommand(1, "create b"));
     }
 
     [Fact]
     public void Follower_rejects_a_replay_that_replaces_committed_transactions()
     {
         var cluster = new ScriptedCluster();
-        cluster.Start(0, 1, 2);
-        cluster.Execute(0, "create a");
-        cluster.Kill(0);
+        cluster.StartServers(0, 1, 2);
+        cluster.ExecuteCommand(0, "create a");
+        cluster.KillServer(0);
 
-        cluster.Rewrite = message =>
+        cluster.RewriteMessage = message =>
             message switch
             {
                 HistoryReplay => new HistoryReplay(PrefixLength: 0),
                 NewLeader proposal => proposal with { CommittedCount = 0 },
                 _ => message,
             };
-        cluster.Start(0);
+        cluster.StartServers(0);
 
         Assert.Contains(cluster.PrintedLines, printed =>
             printed.Line.Contains("unexpected HistoryReplay", StringComparison.Ordinal)
         );
-        Assert.Contains("READING", cluster.Execute(0, "read a"));
+        Assert.Contains("READING", cluster.ExecuteCommand(0, "read a"));
     }
 
     /// <summary>Replaces one element in all messages of a kind for a while, and then expects a full recovery.</summary>
@@ -128,13 +128,13 @@ public sealed class ForgedMessageTests
         foreach (var element in elements)
         {
             var cluster = new ScriptedCluster();
-            cluster.Start(0, 1, 2);
-            cluster.Execute(0, "create a");
-            cluster.Kill(0);
-            cluster.Execute(1, "append a x");
+            cluster.StartServers(0, 1, 2);
+            cluster.ExecuteCommand(0, "create a");
+            cluster.KillServer(0);
+            cluster.ExecuteCommand(1, "append a x");
 
             var forgedCount = 0;
-            cluster.Rewrite = message =>
+            cluster.RewriteMessage = message =>
             {
                 var fields = Base64Message.Decode(PeerProtocol.Format(message))!;
                 if (fields[0] != kind)
@@ -146,20 +146,20 @@ public sealed class ForgedMessageTests
                 fields[element] = $"{value}";
                 return PeerProtocol.Parse(Base64Message.Encode(fields));
             };
-            cluster.Start(0);
-            cluster.Execute(0, "create b");
-            cluster.Kill(2);
-            cluster.Execute(0, "create c");
-            cluster.Start(2);
+            cluster.StartServers(0);
+            cluster.ExecuteCommand(0, "create b");
+            cluster.KillServer(2);
+            cluster.ExecuteCommand(0, "create c");
+            cluster.StartServers(2);
             Assert.NotEqual(0, forgedCount);
 
-            cluster.Rewrite = message => message;
-            cluster.Run(seconds: 10);
+            cluster.RewriteMessage = message => message;
+            cluster.RunForSeconds(seconds: 10);
             for (var server = 0; server < 3; server++)
             {
-                var response = cluster.Execute(server, "create a");
+                var response = cluster.ExecuteCommand(server, "create a");
                 Assert.True(response.Contains("ALREADY EXISTS"), $"Element {element}, server {server}: {response}");
-                Assert.Equal("SERVER: READING FILE 'a':\nx\n", cluster.Execute(server, "read a"));
+                Assert.Equal("SERVER: READING FILE 'a':\nx\n", cluster.ExecuteCommand(server, "read a"));
             }
         }
     }

@@ -22,8 +22,8 @@ public sealed class PeerProtocolTests
         Message[] messages =
         [
             new ElectionRequest(rank),
-            new HigherIdResponse(rank),
-            new LowerIdResponse(rank),
+            new HigherRankResponse(rank),
+            new LowerRankResponse(rank),
             new CoordinatorMessage(rank, IsEstablished: true, LeaderToken: 4),
             new ElectionRequest(rank) { ClusterId = long.MaxValue },
             new CoordinatorMessage(rank, IsEstablished: false, LeaderToken: 4) { ClusterId = 1 },

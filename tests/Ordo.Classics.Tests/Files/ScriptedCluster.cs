@@ -20,16 +20,16 @@ internal sealed class ScriptedCluster
         [],
         [],
     ];
-    private readonly Queue<Action> _network = [];
+    private readonly Queue<Action> _pendingDeliveries = [];
     private readonly Dictionary<Address, string> _responses = [];
     private Instant _now;
     private long _nextId;
 
     /// <summary>Decides from the sender, the receiver and the message whether the message is lost.</summary>
-    public Func<int, int, Message, bool> ShouldDrop { get; set; } = (_, _, _) => false;
+    public Func<int, int, Message, bool> ShouldDropMessage { get; set; } = (_, _, _) => false;
 
     /// <summary>Changes a message on its way to another server.</summary>
-    public Func<Message, Message> Rewrite { get; set; } = message => message;
+    public Func<Message, Message> RewriteMessage { get; set; } = message => message;
 
     /// <summary>The console lines so far.</summary>
     public List<(int Server, string Line)> PrintedLines { get; } = [];
@@ -52,23 +52,23 @@ internal sealed class ScriptedCluster
             .Last()
             .LeaderToken;
 
-    public void Start(params int[] servers)
+    public void StartServers(params int[] servers)
     {
         foreach (var server in servers)
         {
             StartNode(server, importedHistory: null);
         }
 
-        Run(StartupSeconds);
+        RunForSeconds(StartupSeconds);
     }
 
-    public void StartWithHistory(int server, params Transaction[] importedHistory)
+    public void StartServerWithHistory(int server, params Transaction[] importedHistory)
     {
         StartNode(server, importedHistory);
-        Run(StartupSeconds);
+        RunForSeconds(StartupSeconds);
     }
 
-    public void Kill(int server, bool losesDisk = false)
+    public void KillServer(int server, bool losesDisk = false)
     {
         _nodes[server] = null;
         if (losesDisk)
@@ -78,7 +78,7 @@ internal sealed class ScriptedCluster
 
         foreach (var peer in Servers)
         {
-            Step(peer, (node, effects) => node.OnDisconnected(Address.ForNode(server), _now, effects));
+            StepServer(peer, (node, effects) => node.OnDisconnected(Address.ForNode(server), _now, effects));
         }
     }
 
@@ -89,15 +89,17 @@ internal sealed class ScriptedCluster
         return () => _disks[server] = copy;
     }
 
-    public void Deliver(int from, int to, Message message) =>
-        Step(to, (node, effects) => node.Receive(Address.ForNode(from), message, _now, effects));
+    public void DeliverMessage(int from, int to, Message message) =>
+        StepServer(to, (node, effects) => node.Receive(Address.ForNode(from), message, _now, effects));
 
     /// <summary>Sends a command without letting time pass.</summary>
-    public Address Send(int server, string line)
+    public Address SendCommand(int server, string line)
     {
         var client = Address.ForClient(++_nextId);
-        Step(server, (node, effects) => node.Receive(client, new ClientRequest(ParseCommand(line)), _now, effects));
-        Run(seconds: 0);
+        StepServer(server, (node, effects) =>
+            node.Receive(client, new ClientRequest(ParseCommand(line)), _now, effects)
+        );
+        RunForSeconds(seconds: 0);
         return client;
     }
 
@@ -106,20 +108,20 @@ internal sealed class ScriptedCluster
         var deadline = _now + TimeSpan.FromSeconds(5);
         while (!_responses.ContainsKey(client) && _now < deadline)
         {
-            Run(TickInterval.TotalSeconds);
+            RunForSeconds(TickInterval.TotalSeconds);
         }
 
         return _responses[client];
     }
 
-    public string Execute(int server, string line) => WaitForResponse(Send(server, line));
+    public string ExecuteCommand(int server, string line) => WaitForResponse(SendCommand(server, line));
 
-    public void Run(double seconds)
+    public void RunForSeconds(double seconds)
     {
         var end = _now + TimeSpan.FromSeconds(seconds);
         while (true)
         {
-            while (_network.TryDequeue(out var deliver))
+            while (_pendingDeliveries.TryDequeue(out var deliver))
             {
                 deliver();
             }
@@ -132,22 +134,27 @@ internal sealed class ScriptedCluster
             _now += TickInterval;
             foreach (var server in Servers.Where(server => _nodes[server]?.NextTickAt <= _now))
             {
-                Step(server, (node, effects) => node.Tick(_now, effects));
+                StepServer(server, (node, effects) => node.Tick(_now, effects));
             }
         }
     }
 
     private void StartNode(int server, Transaction[]? importedHistory)
     {
-        var options = new FilesNodeOptions(server, Servers, IdSeed: ++_nextId << 32, LeaderToken: 1000 + _nextId)
+        var options = new FilesNodeOptions(
+            server,
+            Servers,
+            RequestAndSessionIdSeed: ++_nextId << 32,
+            LeaderToken: 1000 + _nextId
+        )
         {
             ReplayWindowBytes = 100,
         };
-        _nodes[server] = new FilesNode(options, [.. _disks[server]]) { ImportedHistory = importedHistory };
-        Step(server, (node, effects) => node.Start(_now, effects));
+        _nodes[server] = new FilesNode(options, [.. _disks[server]]) { HistoryToImport = importedHistory };
+        StepServer(server, (node, effects) => node.Start(_now, effects));
     }
 
-    private void Step(int server, Action<FilesNode, Effects<Message>> applyInput)
+    private void StepServer(int server, Action<FilesNode, Effects<Message>> applyInput)
     {
         if (_nodes[server] is not { } node)
         {
@@ -156,9 +163,9 @@ internal sealed class ScriptedCluster
 
         var effects = new Effects<Message>();
         applyInput(node, effects);
-        _disks[server].AddRange(effects.Records);
+        _disks[server].AddRange(effects.RecordsToPersist);
         PrintedLines.AddRange(effects.ConsoleLines.Select(line => (server, line)));
-        foreach (var (to, message) in effects.Messages)
+        foreach (var (to, message) in effects.OutgoingMessages)
         {
             if (message is ClientResponse response)
             {
@@ -168,9 +175,9 @@ internal sealed class ScriptedCluster
             {
                 var receiver = (int)to.Number;
                 SentMessages.Add((server, receiver, message));
-                if (!ShouldDrop(server, receiver, message))
+                if (!ShouldDropMessage(server, receiver, message))
                 {
-                    _network.Enqueue(() => Deliver(server, receiver, Rewrite(message)));
+                    _pendingDeliveries.Enqueue(() => DeliverMessage(server, receiver, RewriteMessage(message)));
                 }
             }
         }

@@ -10,7 +10,7 @@ namespace Ordo.Classics.Tests.Files;
 
 public sealed class ZabTransportTests
 {
-    private const long Token = 55;
+    private const long LeaderToken = 55;
 
     [Fact]
     public async Task Follower_info_with_a_wrong_token_does_not_disconnect_the_real_follower()
@@ -19,12 +19,17 @@ public sealed class ZabTransportTests
 
         // The loop never runs, so it needs no node and no journal. It only queues what the port posts.
         var loop = new NodeEventLoop<Message>(node: null!, journal: null!, send: (_, _) => { }, print: _ => { });
-        var transport = new ZabTransport([new FilesServerConfig(1, "127.0.0.1", 1, 2, 3)], Token, loop, stop.Token);
-        var (real, realResponses) = await ConnectAsync(Token);
-        var (forged, _) = await ConnectAsync(Token + 1);
+        var transport = new ZabTransport(
+            [new FilesServerConfig(1, "127.0.0.1", 1, 2, 3)],
+            LeaderToken,
+            loop,
+            stop.Token
+        );
+        var (real, realResponses) = await ConnectAsync(LeaderToken);
+        var (forged, _) = await ConnectAsync(LeaderToken + 1);
 
-        var servingReal = transport.ServeAsync(real);
-        await transport.ServeAsync(forged);
+        var servingReal = transport.ServeConnectionAsync(real);
+        await transport.ServeConnectionAsync(forged);
         Assert.False(servingReal.IsCompleted);
         transport.Send(peer: 1, new Heartbeat(7));
         Assert.Equal(new Heartbeat(7), await PeerStream.ReadAsync(realResponses, stop.Token));
@@ -41,7 +46,7 @@ public sealed class ZabTransportTests
         await requests.Writer.WriteAsync(Encoding.ASCII.GetBytes(PeerProtocol.Format(info)));
 
         var connection = new DefaultConnectionContext { Transport = new DuplexPipe(requests.Reader, responses.Writer) };
-        var connections = new ConnectionTable.Group(new ConnectionTable(capacity: 1), maxConnections: 1);
+        var connections = new ConnectionTable.ServerConnections(new ConnectionTable(capacity: 1), maxConnections: 1);
         connection.Features.Set(connections.Add(close: () => { }));
         return (connection, responses.Reader);
     }

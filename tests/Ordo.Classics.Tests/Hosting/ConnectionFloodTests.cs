@@ -22,7 +22,7 @@ public sealed class ConnectionFloodTests : IDisposable
             _folder["config.py"],
             ["HOST = \"127.0.0.1\"", $"sequencer_port = {port}", $"start_port = {port + 1}", "process_count = 2"]
         );
-        await using var sequencer = Start(_folder, "sequencer --config config.py");
+        await using var sequencer = StartWithDescriptorLimit(_folder, "sequencer --config config.py");
         await sequencer.WaitForOutputLineAsync(line =>
             line.StartsWith("Sequencer is now accepting", StringComparison.Ordinal)
         );
@@ -41,7 +41,7 @@ public sealed class ConnectionFloodTests : IDisposable
     public async Task Rejects_too_many_servers_and_reports_the_required_descriptor_limit(string arguments, int limit)
     {
         File.WriteAllText(_folder["config.json"], """{"NO_OF_SERVERS": 25}""");
-        await using var process = Start(_folder, arguments);
+        await using var process = StartWithDescriptorLimit(_folder, arguments);
         Assert.Equal(1, await process.WaitForExitAsync());
         Assert.Contains($"'ulimit -n {limit}'", Assert.Single(process.ErrorLines), StringComparison.Ordinal);
     }
@@ -50,9 +50,12 @@ public sealed class ConnectionFloodTests : IDisposable
     public async Task Primary_issues_IDs_while_idle_connections_exceed_the_descriptor_limit()
     {
         await using var cluster = new PrimaryClusterHarness();
-        cluster.Configure(servers: 2);
-        var servers = cluster.Track(
-            Start(cluster.Folder, $"primary {string.Join(' ', PrimaryClusterHarness.LongTimeoutArguments)}")
+        cluster.WriteConfigFile(servers: 2);
+        var servers = cluster.TrackProcess(
+            StartWithDescriptorLimit(
+                cluster.Folder,
+                $"primary {string.Join(' ', PrimaryClusterHarness.LongTimeoutArguments)}"
+            )
         );
         await PrimaryClusterHarness.WaitForLogMessageAsync(servers, "Server 1 is READY");
         await PrimaryClusterHarness.WaitForLogMessageAsync(servers, "Server 2 is READY");
@@ -71,13 +74,13 @@ public sealed class ConnectionFloodTests : IDisposable
             _folder["servers.config"],
             [$"0 127.0.0.1 {port} {port + 1} {port + 2}", $"1 127.0.0.1 {port + 3} {port + 4} {port + 5}"]
         );
-        await using var leader = Start(_folder, "files 1 servers.config");
+        await using var leader = StartWithDescriptorLimit(_folder, "files 1 servers.config");
         await leader.WaitForOutputLineAsync(line =>
             line.StartsWith("CLIENT_LISTENER: LISTENING", StringComparison.Ordinal)
         );
 
         await OpenIdleConnectionsAsync(port + 3, port + 4, port + 5);
-        await using var follower = Start(_folder, "files 0 servers.config");
+        await using var follower = StartWithDescriptorLimit(_folder, "files 0 servers.config");
         await Eventually.TrueAsync("the leader creates the file", async () =>
         {
             var response = await RequestAsync(port + 5, Base64Message.Encode("create a"));
@@ -93,7 +96,7 @@ public sealed class ConnectionFloodTests : IDisposable
         _folder.Dispose();
     }
 
-    private static TestProcess Start(TemporaryFolder folder, string arguments) =>
+    private static TestProcess StartWithDescriptorLimit(TemporaryFolder folder, string arguments) =>
         TestProcess.StartShell(folder.Path, $"ulimit -n {FileDescriptorLimit}; exec ./ordo classic {arguments}");
 
     private static async Task<string> RequestAsync(int port, string request)

@@ -31,7 +31,7 @@ public sealed class JournalTests
                             .ToList();
                         var replacesRecords = random.NextBool(0.3);
                         attempted = replacesRecords ? batch : [.. durable, .. batch];
-                        journal.Write(batch, replacesRecords);
+                        journal.WriteBatch(batch, replacesRecords);
                         durable = attempted;
                     }
                 }
@@ -51,7 +51,7 @@ public sealed class JournalTests
         {
             for (var i = 0; i < 200; i++)
             {
-                journal.Write([new byte[50_000], [(byte)i]], replacesRecords: true);
+                journal.WriteBatch([new byte[50_000], [(byte)i]], replacesRecords: true);
             }
         }
 

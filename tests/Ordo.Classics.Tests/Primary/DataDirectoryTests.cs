@@ -9,7 +9,7 @@ public sealed class DataDirectoryTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
 
-    private DataDirectory Data => new(_folder.Path);
+    private DataDirectory DataDirectory => new(_folder.Path);
 
     public void Dispose() => _folder.Dispose();
 
@@ -19,15 +19,15 @@ public sealed class DataDirectoryTests : IDisposable
         WriteJournal(1, new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 1, LastId: 10));
         WriteJournal(2, new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 5, LastId: 70));
         WriteJournal(3, new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 6, LastId: 69));
-        Data.SynchronizeServerStates(OrderingProtocol.Primary, serverCount: 1);
+        DataDirectory.SynchronizeServerStates(OrderingProtocol.Primary, serverCount: 1);
 
-        using var journal = Data.OpenServer(1, OrderingProtocol.Primary, serverCount: 1, out var state);
+        using var journal = DataDirectory.OpenServerJournal(1, OrderingProtocol.Primary, serverCount: 1, out var state);
         Assert.Equal(70, state!.LastId);
         Assert.True(state.View > 6);
 
         // Servers 2 and 3 are a quorum of the old configuration, so they must not run with it again.
         AssertRejected("last used with 1 servers", () =>
-            Data.OpenServer(2, OrderingProtocol.Primary, serverCount: 3, out _)
+            DataDirectory.OpenServerJournal(2, OrderingProtocol.Primary, serverCount: 3, out _)
         );
     }
 
@@ -36,15 +36,15 @@ public sealed class DataDirectoryTests : IDisposable
     {
         WriteJournal(3, new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 1, LastId: 10));
         AssertRejected("only 1 of the 3 servers", () =>
-            Data.SynchronizeServerStates(OrderingProtocol.Primary, serverCount: 3)
+            DataDirectory.SynchronizeServerStates(OrderingProtocol.Primary, serverCount: 3)
         );
     }
 
     [Fact]
     public void Startup_fails_while_a_server_of_the_previous_run_is_running()
     {
-        using var running = Data.OpenServer(5, OrderingProtocol.Primary, serverCount: 5, out _);
-        AssertRejected("in use", () => Data.SynchronizeServerStates(OrderingProtocol.Primary, serverCount: 3));
+        using var running = DataDirectory.OpenServerJournal(5, OrderingProtocol.Primary, serverCount: 5, out _);
+        AssertRejected("in use", () => DataDirectory.SynchronizeServerStates(OrderingProtocol.Primary, serverCount: 3));
     }
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class DataDirectoryTests : IDisposable
     {
         WriteJournal(1, new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 1, LastId: 10));
         AssertRejected("--protocol primary", () =>
-            Data.OpenServer(1, OrderingProtocol.Multicast, serverCount: 3, out _)
+            DataDirectory.OpenServerJournal(1, OrderingProtocol.Multicast, serverCount: 3, out _)
         );
     }
 
@@ -62,10 +62,10 @@ public sealed class DataDirectoryTests : IDisposable
         Directory.CreateDirectory(_folder["server-1"]);
         File.WriteAllText(_folder["server-1/member"], "");
         AssertRejected("topic-based version", () =>
-            Data.SynchronizeServerStates(OrderingProtocol.Primary, serverCount: 3)
+            DataDirectory.SynchronizeServerStates(OrderingProtocol.Primary, serverCount: 3)
         );
         AssertRejected("topic-based version", () =>
-            Data.OpenServer(1, OrderingProtocol.Primary, serverCount: 3, out _)
+            DataDirectory.OpenServerJournal(1, OrderingProtocol.Primary, serverCount: 3, out _)
         );
     }
 
@@ -73,7 +73,9 @@ public sealed class DataDirectoryTests : IDisposable
     public void Rejects_a_journal_of_another_system()
     {
         WriteJournal(1, [1, 2, 3]);
-        AssertRejected("another system", () => Data.SynchronizeServerStates(OrderingProtocol.Primary, serverCount: 3));
+        AssertRejected("another system", () =>
+            DataDirectory.SynchronizeServerStates(OrderingProtocol.Primary, serverCount: 3)
+        );
     }
 
     private static void AssertRejected(string reason, Action action) =>
@@ -84,6 +86,6 @@ public sealed class DataDirectoryTests : IDisposable
     private void WriteJournal(int server, byte[] record)
     {
         using var journal = Journal.Open(_folder[$"server-{server}"], out _);
-        journal.Write([record], replacesRecords: true);
+        journal.WriteBatch([record], replacesRecords: true);
     }
 }

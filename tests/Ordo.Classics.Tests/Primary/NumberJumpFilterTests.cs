@@ -1,7 +1,7 @@
 using Ordo.Classics.Core;
 using Ordo.Classics.Core.Primary;
 using Ordo.Primitives;
-using static Ordo.Classics.Core.Primary.NumberJumpFilter;
+using static Ordo.Classics.Core.Primary.CounterJumpFilter;
 
 namespace Ordo.Classics.Tests.Primary;
 
@@ -20,25 +20,41 @@ public sealed class NumberJumpFilterTests
         var epoch = new Epoch(Number: 5, BaseId: 40);
         Message[] messages =
         [
-            new Prepare(MaxNumber),
-            new Promise(MaxNumber, LastId: 40),
-            new Promise(View: 4, MaxNumber),
-            new UpdateId(MaxNumber, Id: 41, Requester: 1, RequestIds: [], IsCommitted: false),
-            new UpdateId(View: 4, MaxNumber, Requester: 1, RequestIds: [], IsCommitted: false),
-            new UpdateAck(MaxNumber, Id: 40, LastId: 40),
-            new UpdateAck(View: 4, Id: 40, MaxNumber),
-            new StatusResponse(Incarnation, HasState: true, HasPrimary: false, MaxNumber, LastId: 40),
-            new StatusResponse(Incarnation, HasState: true, HasPrimary: false, View: 4, MaxNumber),
-            new LegacyUpdateId(MaxNumber, Requester: 2),
-            new JoinEpochMessage(epoch with { Number = MaxNumber }, IsResponse: false),
-            new JoinEpochMessage(epoch with { BaseId = MaxNumber }, IsResponse: false),
-            new MulticastRequest(epoch with { Number = MaxNumber }, SequenceNumber: 0, LogicalTime: 1, RequestId: 7),
-            new MulticastRequest(epoch with { BaseId = MaxNumber }, SequenceNumber: 0, LogicalTime: 1, RequestId: 7),
-            new MulticastRequest(epoch, SequenceNumber: 0, MaxNumber, RequestId: 7),
+            new Prepare(MaxCounterValue),
+            new Promise(MaxCounterValue, LastId: 40),
+            new Promise(View: 4, MaxCounterValue),
+            new UpdateId(MaxCounterValue, Id: 41, Requester: 1, RequestIds: [], IsCommitted: false),
+            new UpdateId(View: 4, MaxCounterValue, Requester: 1, RequestIds: [], IsCommitted: false),
+            new UpdateAck(MaxCounterValue, Id: 40, LastId: 40),
+            new UpdateAck(View: 4, Id: 40, MaxCounterValue),
+            new StatusResponse(Incarnation, HasState: true, HasPrimary: false, MaxCounterValue, LastId: 40),
+            new StatusResponse(Incarnation, HasState: true, HasPrimary: false, View: 4, MaxCounterValue),
+            new LegacyUpdateId(MaxCounterValue, Requester: 2),
+            new JoinEpochMessage(epoch with { Number = MaxCounterValue }, IsResponse: false),
+            new JoinEpochMessage(epoch with { BaseId = MaxCounterValue }, IsResponse: false),
+            new MulticastRequest(
+                epoch with
+                {
+                    Number = MaxCounterValue,
+                },
+                SequenceNumber: 0,
+                LogicalTime: 1,
+                RequestId: 7
+            ),
+            new MulticastRequest(
+                epoch with
+                {
+                    BaseId = MaxCounterValue,
+                },
+                SequenceNumber: 0,
+                LogicalTime: 1,
+                RequestId: 7
+            ),
+            new MulticastRequest(epoch, SequenceNumber: 0, MaxCounterValue, RequestId: 7),
             new MulticastRequestAck(
                 epoch with
                 {
-                    Number = MaxNumber,
+                    Number = MaxCounterValue,
                 },
                 SequenceNumber: 0,
                 Clock: 2,
@@ -48,23 +64,23 @@ public sealed class NumberJumpFilterTests
             new MulticastRequestAck(
                 epoch with
                 {
-                    BaseId = MaxNumber,
+                    BaseId = MaxCounterValue,
                 },
                 SequenceNumber: 0,
                 Clock: 2,
                 LogicalTime: 1,
                 Requester: 3
             ),
-            new MulticastRequestAck(epoch, SequenceNumber: 0, MaxNumber, LogicalTime: 1, Requester: 3),
-            new MulticastRequestAck(epoch, SequenceNumber: 0, Clock: 2, MaxNumber, Requester: 3),
+            new MulticastRequestAck(epoch, SequenceNumber: 0, MaxCounterValue, LogicalTime: 1, Requester: 3),
+            new MulticastRequestAck(epoch, SequenceNumber: 0, Clock: 2, MaxCounterValue, Requester: 3),
         ];
         Assert.All(messages, message =>
         {
             var protocol = message is EpochMessage ? OrderingProtocol.Multicast : OrderingProtocol.Primary;
-            Start(protocol, new ServerState(protocol, ServerCount: 3, View: 4, LastId: 40));
+            StartNode(protocol, new ServerState(protocol, ServerCount: 3, View: 4, LastId: 40));
             Receive(1, message);
-            Assert.Empty(_effects.Records);
-            Assert.Empty(_effects.Messages);
+            Assert.Empty(_effects.RecordsToPersist);
+            Assert.Empty(_effects.OutgoingMessages);
             Assert.Contains("dropped a message", Assert.Single(_effects.ConsoleLines), StringComparison.Ordinal);
         });
     }
@@ -72,7 +88,10 @@ public sealed class NumberJumpFilterTests
     [Fact]
     public void Flood_of_rising_numbers_advances_the_id_by_one_jump_per_tick()
     {
-        Start(OrderingProtocol.Primary, new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 1, LastId: 0));
+        StartNode(
+            OrderingProtocol.Primary,
+            new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 1, LastId: 0)
+        );
         for (var ticks = 0; ticks < 3; ticks++)
         {
             for (var jumps = 1; jumps <= 100; jumps++)
@@ -80,7 +99,7 @@ public sealed class NumberJumpFilterTests
                 Receive(1, CreateHeartbeat(jumps * MaxJump));
             }
 
-            Assert.Equal((ticks + 1) * MaxJump, ServerState.Decode(_effects.Records)?.LastId);
+            Assert.Equal((ticks + 1) * MaxJump, ServerState.Decode(_effects.RecordsToPersist)?.LastId);
             Tick();
         }
     }
@@ -88,14 +107,17 @@ public sealed class NumberJumpFilterTests
     [Fact]
     public void Backup_that_is_far_behind_catches_up()
     {
-        Start(OrderingProtocol.Primary, new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 1, LastId: 40));
+        StartNode(
+            OrderingProtocol.Primary,
+            new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 1, LastId: 40)
+        );
         AssertCatchesUp(id => Receive(1, CreateHeartbeat(id)));
     }
 
     [Fact]
     public void Empty_backup_catches_up()
     {
-        Start(OrderingProtocol.Primary, stored: null);
+        StartNode(OrderingProtocol.Primary, stored: null);
         AssertCatchesUp(id =>
         {
             Receive(1, new StatusResponse(Incarnation, HasState: true, HasPrimary: true, View: 1, id));
@@ -106,7 +128,7 @@ public sealed class NumberJumpFilterTests
     [Fact]
     public void Empty_multicast_server_catches_up()
     {
-        Start(OrderingProtocol.Multicast, stored: null);
+        StartNode(OrderingProtocol.Multicast, stored: null);
         AssertCatchesUp(id => Receive(1, new JoinEpochMessage(new Epoch(Number: 9, id), IsResponse: false)));
     }
 
@@ -120,15 +142,15 @@ public sealed class NumberJumpFilterTests
         for (var ticks = 1; ticks < Jumps; ticks++)
         {
             sendId(Jumps * MaxJump);
-            Assert.Empty(_effects.Records);
+            Assert.Empty(_effects.RecordsToPersist);
             Tick();
         }
 
         sendId(Jumps * MaxJump);
-        Assert.Equal(Jumps * MaxJump, ServerState.Decode(_effects.Records)?.LastId);
+        Assert.Equal(Jumps * MaxJump, ServerState.Decode(_effects.RecordsToPersist)?.LastId);
     }
 
-    private void Start(OrderingProtocol protocol, ServerState? stored)
+    private void StartNode(OrderingProtocol protocol, ServerState? stored)
     {
         var settings = new NodeSettings(
             ServerNumber: 2,

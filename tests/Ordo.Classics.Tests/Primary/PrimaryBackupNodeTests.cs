@@ -53,7 +53,7 @@ public sealed class PrimaryBackupNodeTests
     [Fact]
     public void Empty_server_joins_no_quorum_until_all_others_have_responded()
     {
-        Start(number: 5, serverCount: 5, stored: null);
+        StartNode(number: 5, serverCount: 5, stored: null);
         foreach (var server in (int[])[1, 2, 3])
         {
             Receive(server, new StatusResponse(Incarnation, HasState: true, HasPrimary: true, View: 1, LastId: 40));
@@ -71,7 +71,7 @@ public sealed class PrimaryBackupNodeTests
     [Fact]
     public void Two_empty_servers_of_three_do_not_recover_from_the_third()
     {
-        Start(number: 1, serverCount: 3, stored: null);
+        StartNode(number: 1, serverCount: 3, stored: null);
         Receive(2, new StatusResponse(Incarnation, HasState: false, HasPrimary: false, View: 0, LastId: 0));
         Receive(3, new StatusResponse(Incarnation, HasState: true, HasPrimary: false, View: 3, LastId: 40));
         Assert.Empty(Receive(3, new Prepare(View: 6)));
@@ -80,7 +80,11 @@ public sealed class PrimaryBackupNodeTests
     [Fact]
     public void Server_of_a_new_cluster_joins_no_view_until_a_status_reports_one()
     {
-        Start(number: 2, serverCount: 3, new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 0, LastId: 0));
+        StartNode(
+            number: 2,
+            serverCount: 3,
+            new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 0, LastId: 0)
+        );
         Assert.Empty(Receive(1, new Prepare(View: 1)));
 
         // Server 3 need not respond, because this server has its data.
@@ -91,7 +95,7 @@ public sealed class PrimaryBackupNodeTests
     [Fact]
     public void Backup_does_not_return_an_id_that_a_legacy_primary_repeats()
     {
-        Start(
+        StartNode(
             number: 2,
             serverCount: 3,
             new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 0, LastId: 40)
@@ -105,7 +109,7 @@ public sealed class PrimaryBackupNodeTests
     [Fact]
     public void One_stray_update_does_not_make_legacy_primary_ids_look_like_duplicates()
     {
-        Start(
+        StartNode(
             number: 2,
             serverCount: 3,
             new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 0, LastId: 40)
@@ -120,7 +124,7 @@ public sealed class PrimaryBackupNodeTests
     [Fact]
     public void Lagging_backup_catches_up_on_the_second_update_from_a_legacy_primary()
     {
-        Start(number: 2, serverCount: 3, stored: null);
+        StartNode(number: 2, serverCount: 3, stored: null);
         Receive(1, new LegacyServerDetected());
         _node.Receive(Address.ForClient(1), new GetIdRequest(), _now, _effects);
         DrainMessages();
@@ -131,7 +135,7 @@ public sealed class PrimaryBackupNodeTests
     private static IEnumerable<long> GetReceivers<T>(IEnumerable<(long To, Message Message)> messages) =>
         messages.Where(sent => sent.Message is T).Select(sent => sent.To);
 
-    private void Start(int number, int serverCount, ServerState? stored)
+    private void StartNode(int number, int serverCount, ServerState? stored)
     {
         var settings = new NodeSettings(number, serverCount, NodeSettings.DefaultFailureTimeout, Incarnation);
         _node = new PrimaryBackupNode(settings, stored);
@@ -142,7 +146,7 @@ public sealed class PrimaryBackupNodeTests
     /// <summary>Makes server 1 the primary, with all backups live, and returns its view.</summary>
     private long StartPrimary(int serverCount)
     {
-        Start(
+        StartNode(
             number: 1,
             serverCount,
             new ServerState(OrderingProtocol.Primary, serverCount, View: serverCount, LastId: 0)
@@ -180,7 +184,7 @@ public sealed class PrimaryBackupNodeTests
 
     private List<(long To, Message Message)> DrainMessages()
     {
-        var messages = _effects.Messages.Select(sent => (sent.To.Number, sent.Message)).ToList();
+        var messages = _effects.OutgoingMessages.Select(sent => (sent.To.Number, sent.Message)).ToList();
         _effects.Clear();
         return messages;
     }

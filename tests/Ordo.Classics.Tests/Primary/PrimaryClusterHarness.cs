@@ -16,7 +16,7 @@ internal sealed class PrimaryClusterHarness : IAsyncDisposable
     private readonly List<TestProcess> _processes = [];
     private int _serverCount;
 
-    public PrimaryClusterHarness() => Configure(servers: 3);
+    public PrimaryClusterHarness() => WriteConfigFile(servers: 3);
 
     public TemporaryFolder Folder { get; } = new();
 
@@ -33,14 +33,14 @@ internal sealed class PrimaryClusterHarness : IAsyncDisposable
     public static IEnumerable<string> GetLogMessages(TestProcess process) =>
         process.OutputLines.Select(line => line["[2026-01-01 00:00:00] [INFO ] ".Length..]);
 
-    public static async Task<object?> CallAsync(int port, string method, params object?[] parameters)
+    public static async Task<object?> CallXmlRpcAsync(int port, string method, params object?[] parameters)
     {
         using var client = new XmlRpcClient(new Uri($"http://127.0.0.1:{port}"));
         var call = new XmlRpcCall(method, parameters);
         return await client.CallAsync(call, Eventually.DefaultTimeout, TestContext.Current.CancellationToken);
     }
 
-    public void Configure(int servers)
+    public void WriteConfigFile(int servers)
     {
         _serverCount = servers;
         File.WriteAllText(
@@ -54,7 +54,7 @@ internal sealed class PrimaryClusterHarness : IAsyncDisposable
     /// <summary>Starts the controller and waits until all servers are ready.</summary>
     public async Task<TestProcess> StartAsync(params string[] options)
     {
-        var controller = Track(TestProcess.StartOrdo(Folder.Path, ["classic", "primary", .. options]));
+        var controller = TrackProcess(TestProcess.StartOrdo(Folder.Path, ["classic", "primary", .. options]));
         for (var server = 1; server <= _serverCount; server++)
         {
             await WaitForLogMessageAsync(controller, $"Server {server} is READY");
@@ -69,7 +69,9 @@ internal sealed class PrimaryClusterHarness : IAsyncDisposable
         var servers = numbers.ToDictionary(
             number => number,
             number =>
-                Track(TestProcess.StartOrdo(Folder.Path, ["classic", "primary", "server", $"{number}", .. options]))
+                TrackProcess(
+                    TestProcess.StartOrdo(Folder.Path, ["classic", "primary", "server", $"{number}", .. options])
+                )
         );
         foreach (var (number, server) in servers)
         {
@@ -83,12 +85,12 @@ internal sealed class PrimaryClusterHarness : IAsyncDisposable
     public async Task<TestProcess> StartLegacyServersAsync(params int[] numbers)
     {
         string[] arguments = [$"{InternalPort(1)}", $"{_serverCount}", .. numbers.Select(number => $"{number}")];
-        var servers = Track(Python.StartScript("Primary/legacy_servers.py", [], arguments));
+        var servers = TrackProcess(Python.StartScript("Primary/legacy_servers.py", [], arguments));
         await WaitForLogMessageAsync(servers, "listening");
         return servers;
     }
 
-    public async Task<long> GetIdAsync(int server) => (long)(await CallAsync(ClientPort(server), "get_id"))!;
+    public async Task<long> GetIdAsync(int server) => (long)(await CallXmlRpcAsync(ClientPort(server), "get_id"))!;
 
     /// <summary>Runs one Python client for each given server at the same time, and returns all their IDs.</summary>
     public async Task<List<long>> RunPythonClientsAsync(int calls, params int[] servers)
@@ -104,7 +106,7 @@ internal sealed class PrimaryClusterHarness : IAsyncDisposable
         static long ParseId(string text) => long.Parse(text, CultureInfo.InvariantCulture);
     }
 
-    public TestProcess Track(TestProcess process)
+    public TestProcess TrackProcess(TestProcess process)
     {
         _processes.Add(process);
         return process;

@@ -14,12 +14,12 @@ public sealed class PrimaryConfigTests : IDisposable
     [Fact]
     public void Reads_the_legacy_keys_without_a_warning()
     {
-        var config = Read(
+        var config = ReadConfig(
             """{"MASTER_ADDRESS": "0.0.0.0", "MASTER_PORT": 4000, "NO_OF_SERVERS": 5, "PORT_START_RANGE": 7000}"""
         );
         Assert.Equal(
             ("0.0.0.0", 4000, 5, 7000),
-            (config.Address, config.ControllerPort, config.ServerCount, config.StartPort)
+            (config.Address, config.ControllerPort, config.ServerCount, config.FirstServerPort)
         );
         Assert.Empty(_warnings);
     }
@@ -27,7 +27,7 @@ public sealed class PrimaryConfigTests : IDisposable
     [Fact]
     public void Ignores_an_unknown_key_with_a_warning()
     {
-        Assert.Equal(new PrimaryConfig(), Read("""{"NO_OF_SERVER": 2}"""));
+        Assert.Equal(new PrimaryConfig(), ReadConfig("""{"NO_OF_SERVER": 2}"""));
         Assert.Contains("unknown key 'NO_OF_SERVER'", Assert.Single(_warnings));
     }
 
@@ -39,9 +39,9 @@ public sealed class PrimaryConfigTests : IDisposable
     [InlineData("[]", "expected a JSON object")]
     [InlineData("{\nrubbish", "line 2: expected JSON")]
     public void Rejects_an_invalid_file_and_reports_the_cause(string json, string message) =>
-        Assert.Contains(message, Assert.Throws<CommandException>(() => Read(json)).Message);
+        Assert.Contains(message, Assert.Throws<CommandException>(() => ReadConfig(json)).Message);
 
-    private PrimaryConfig Read(string json)
+    private PrimaryConfig ReadConfig(string json)
     {
         File.WriteAllText(_folder["config.json"], json);
         return PrimaryConfig.Read(_folder["config.json"], _warnings.Add);

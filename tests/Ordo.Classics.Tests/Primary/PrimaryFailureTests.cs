@@ -101,7 +101,7 @@ public sealed class PrimaryFailureTests : IAsyncDisposable
         ];
         foreach (var (index, (servers, protocol)) in runs.Index())
         {
-            _cluster.Configure(servers);
+            _cluster.WriteConfigFile(servers);
             var controller = await _cluster.StartAsync(["--protocol", protocol, .. LongTimeoutArguments]);
             Assert.Equal(index + 1, await _cluster.GetIdAsync(servers));
             await controller.KillAsync();

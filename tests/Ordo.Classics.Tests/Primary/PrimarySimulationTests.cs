@@ -28,15 +28,15 @@ public sealed class PrimarySimulationTests
     /// <summary>This is the original's defect: all waiting clients get the server's current value.</summary>
     [Fact]
     public void Detects_responding_to_all_clients_with_the_current_value() =>
-        AssertCaught(
+        AssertBugDetected(
             PrimaryInvariantChecker.UniqueIdsInvariant,
             OrderingProtocol.Primary,
             node => new BuggyNode<Message>(node)
             {
-                Rewrite = (message, step) =>
+                RewriteMessage = (message, step) =>
                     [
                         message is IdIssuedResponse
-                            ? step.Messages.Last(sent => sent.Message is IdIssuedResponse).Message
+                            ? step.OutgoingMessages.Last(sent => sent.Message is IdIssuedResponse).Message
                             : message,
                     ],
             }
@@ -44,12 +44,12 @@ public sealed class PrimarySimulationTests
 
     [Fact]
     public void Detects_responding_with_a_prefetched_id() =>
-        AssertCaught(PrimaryInvariantChecker.RealTimeOrderInvariant, OrderingProtocol.Primary, node =>
+        AssertBugDetected(PrimaryInvariantChecker.RealTimeOrderInvariant, OrderingProtocol.Primary, node =>
         {
             var prefetched = new Queue<Message>([new UnavailableResponse("No ID has been prefetched yet.")]);
             return new BuggyNode<Message>(node)
             {
-                Rewrite = (message, _) => [message is IdIssuedResponse ? Swap(message) : message],
+                RewriteMessage = (message, _) => [message is IdIssuedResponse ? Swap(message) : message],
             };
 
             Message Swap(Message response)
@@ -61,18 +61,18 @@ public sealed class PrimarySimulationTests
 
     [Fact]
     public void Detects_reapplying_an_update_after_a_restart() =>
-        AssertCaught(PrimaryInvariantChecker.TotalOrderInvariant, OrderingProtocol.Primary, (settings, state) =>
+        AssertBugDetected(PrimaryInvariantChecker.TotalOrderInvariant, OrderingProtocol.Primary, (settings, state) =>
             new PrimaryBackupNode(settings, state is null ? null : state with { LastId = state.LastId / 2 })
         );
 
     [Fact]
     public void Detects_multicasting_with_a_different_timestamp() =>
-        AssertCaught(
+        AssertBugDetected(
             PrimaryInvariantChecker.TotalOrderInvariant,
             OrderingProtocol.Multicast,
             node => new BuggyNode<Message>(node)
             {
-                Rewrite = (message, _) =>
+                RewriteMessage = (message, _) =>
                     [message is MulticastRequest sent ? sent with { LogicalTime = sent.LogicalTime + 5 } : message],
             }
         );
@@ -81,42 +81,44 @@ public sealed class PrimarySimulationTests
     [InlineData(nameof(OrderingProtocol.Primary))]
     [InlineData(nameof(OrderingProtocol.Multicast))]
     public void Detects_acknowledging_without_persisting(string protocol) =>
-        AssertCaught(
+        AssertBugDetected(
             PrimaryInvariantChecker.DurabilityInvariant,
             Enum.Parse<OrderingProtocol>(protocol),
-            node => new BuggyNode<Message>(node) { DropsRecords = true }
+            node => new BuggyNode<Message>(node) { DropsJournalRecords = true }
         );
 
     [Fact]
     public void Detects_committing_in_the_view_of_another_primary() =>
-        AssertCaught(
+        AssertBugDetected(
             PrimaryInvariantChecker.OnePrimaryPerViewInvariant,
             OrderingProtocol.Primary,
             node => new BuggyNode<Message>(node)
             {
-                Rewrite = (message, _) =>
+                RewriteMessage = (message, _) =>
                     [message is UpdateId { IsCommitted: true } update ? update with { View = 1 } : message],
             }
         );
 
     [Fact]
     public void Detects_never_promising_a_later_view() =>
-        AssertCaught(
+        AssertBugDetected(
             PrimaryInvariantChecker.ProgressInvariant,
             OrderingProtocol.Primary,
             node => new BuggyNode<Message>(node)
             {
-                Rewrite = (message, _) => [message is Promise promise ? promise with { View = 1 } : message],
+                RewriteMessage = (message, _) => [message is Promise promise ? promise with { View = 1 } : message],
             }
         );
 
     [Fact]
     public void Detects_adopting_arbitrarily_high_numbers()
     {
-        AssertCaught(PrimaryInvariantChecker.NoNumberExhaustionInvariant, OrderingProtocol.Primary, (settings, state) =>
-            new PrimaryBackupNode(settings, state)
+        AssertBugDetected(
+            PrimaryInvariantChecker.NoNumberExhaustionInvariant,
+            OrderingProtocol.Primary,
+            (settings, state) => new PrimaryBackupNode(settings, state)
         );
-        AssertCaught(
+        AssertBugDetected(
             PrimaryInvariantChecker.NoNumberExhaustionInvariant,
             OrderingProtocol.Multicast,
             (settings, state) => new MulticastNode(settings, state)
@@ -126,13 +128,16 @@ public sealed class PrimarySimulationTests
     private static void RunSeeds(OrderingProtocol protocol) =>
         Assert.All(Enumerable.Range(1, SeedCount), seed => new PrimaryScenario((ulong)seed, protocol).Run());
 
-    private static void AssertCaught(
+    private static void AssertBugDetected(
         string invariant,
         OrderingProtocol protocol,
         Func<INode<Message>, INode<Message>> wrap
-    ) => AssertCaught(invariant, protocol, (settings, state) => wrap(NodeFactory.Create(protocol, settings, state)));
+    ) =>
+        AssertBugDetected(invariant, protocol, (settings, state) =>
+            wrap(NodeFactory.Create(protocol, settings, state))
+        );
 
-    private static void AssertCaught(
+    private static void AssertBugDetected(
         string invariant,
         OrderingProtocol protocol,
         Func<NodeSettings, ServerState?, INode<Message>> createNode

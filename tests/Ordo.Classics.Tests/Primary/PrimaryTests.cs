@@ -23,7 +23,7 @@ public sealed class PrimaryTests : IAsyncDisposable
     {
         var commands = MarkdownGuide.ReadShellCommands(DocPath);
         var startCommand = Assert.Single(commands, command => command.IsServer).Line;
-        var controller = _cluster.Track(
+        var controller = _cluster.TrackProcess(
             TestProcess.StartShell(_cluster.Folder.Path, $"exec {startCommand} --failure-timeout 60")
         );
         await WaitForLogMessageAsync(controller, "Primary server got details of all other servers");
@@ -120,8 +120,8 @@ public sealed class PrimaryTests : IAsyncDisposable
     {
         var primary = await _cluster.StartLegacyServersAsync(1);
         var backups = await _cluster.StartServersAsync([2, 3], LongTimeoutArguments);
-        await CallAsync(_cluster.InternalPort(2), "update_id", $"{NumberJumpFilter.MaxNumber}", "3");
-        await CallAsync(_cluster.InternalPort(2), "update_id", "999", "3");
+        await CallXmlRpcAsync(_cluster.InternalPort(2), "update_id", $"{CounterJumpFilter.MaxCounterValue}", "3");
+        await CallXmlRpcAsync(_cluster.InternalPort(2), "update_id", "999", "3");
         Assert.Equal([1, 2, 3, 4, 5, 6], await _cluster.RunPythonClientsAsync(calls: 2, 2, 2, 3));
         await WaitForLogMessageAsync(primary, "1 insert_into_queue(3)");
         await WaitForLogMessageAsync(backups[2], "Updated id from 5 to 6 on server 2");
@@ -159,11 +159,11 @@ public sealed class PrimaryTests : IAsyncDisposable
             await SendAsync(port, "<methodCall><methodName>get_id</methodName></methodCall>")
         );
         Assert.Equal(HttpStatusCode.NotImplemented, (await SendAsync(port, body: null)).Status);
-        var fault = await Assert.ThrowsAsync<XmlRpcFaultException>(() => CallAsync(port, "put"));
+        var fault = await Assert.ThrowsAsync<XmlRpcFaultException>(() => CallXmlRpcAsync(port, "put"));
         Assert.Equal((1, "<class 'Exception'>:method \"put\" is not supported"), (fault.Code, fault.Message));
 
         var details =
-            (Dictionary<string, object?>)(await CallAsync(_cluster.ControllerPort, "get_all_server_details"))!;
+            (Dictionary<string, object?>)(await CallXmlRpcAsync(_cluster.ControllerPort, "get_all_server_details"))!;
         Assert.Equal(["1", "2", "3"], details.Keys);
         Assert.Equal(["127.0.0.1", (long)_cluster.InternalPort(3)], (List<object?>)details["3"]!);
 
@@ -211,7 +211,7 @@ public sealed class PrimaryTests : IAsyncDisposable
         foreach (var (method, parameters) in invalidCalls)
         {
             await Assert.ThrowsAsync<XmlRpcFaultException>(() =>
-                CallAsync(_cluster.InternalPort(2), method, [.. parameters])
+                CallXmlRpcAsync(_cluster.InternalPort(2), method, [.. parameters])
             );
         }
 
@@ -225,7 +225,7 @@ public sealed class PrimaryTests : IAsyncDisposable
     [InlineData("multicast")]
     public async Task Call_with_the_highest_valid_number_has_no_effect(string protocol)
     {
-        const long Max = NumberJumpFilter.MaxNumber;
+        const long Max = CounterJumpFilter.MaxCounterValue;
         XmlRpcCall[] calls =
             protocol == "primary"
                 ? [new("ordo.prepare", [1, 3, Max]), new("ordo.update_id", [1, 3, 1, Max, 1, 0])]
@@ -233,7 +233,7 @@ public sealed class PrimaryTests : IAsyncDisposable
         var controller = await _cluster.StartAsync(["--protocol", protocol, .. LongTimeoutArguments]);
         foreach (var (method, parameters) in calls)
         {
-            await CallAsync(_cluster.InternalPort(2), method, [.. parameters]);
+            await CallXmlRpcAsync(_cluster.InternalPort(2), method, [.. parameters]);
         }
 
         await controller.WaitForOutputLineAsync(line =>

@@ -5,7 +5,7 @@ namespace Ordo.Classics.Tests.Raft;
 /// <summary>Forces many elections in a row, on simulated time.</summary>
 public sealed class ElectionSimulationTests
 {
-    private static readonly int ElectionCount = TestRun.ChooseRounds(defaultTier: 200, higherTiers: 1000);
+    private static readonly int ElectionCount = TestRun.ChooseRoundCountByTier(defaultTier: 200, higherTiers: 1000);
 
     [Theory]
     [InlineData(3)]
@@ -25,8 +25,9 @@ public sealed class ElectionSimulationTests
 
         servers.IsolatedMember = MemberId.None;
         RunUntil(servers, () =>
-            servers.Servers.All(server => server.Values.Count == servers.Servers.Max(other => other.Values.Count))
-            && writes[^1].IsCompleted
+            servers.Servers.All(server =>
+                server.KeyValueStore.Count == servers.Servers.Max(other => other.KeyValueStore.Count)
+            ) && writes[^1].IsCompleted
         );
         var committed = Enumerable
             .Range(0, ElectionCount)
@@ -34,7 +35,7 @@ public sealed class ElectionSimulationTests
             .ToList();
         Assert.True(committed.Count > ElectionCount / 2, $"{committed.Count} writes were committed.");
         Assert.All(servers.Servers, server =>
-            Assert.All(committed, number => Assert.Equal($"{number}", server.Values[$"key{number}"]))
+            Assert.All(committed, number => Assert.Equal($"{number}", server.KeyValueStore[$"key{number}"]))
         );
     }
 

@@ -10,7 +10,7 @@ public sealed class MixedClusterTests
     [Fact]
     public async Task Mixed_cluster_elects_a_leader_after_an_Ordo_or_legacy_leader_is_killed()
     {
-        await using var servers = await StartAsync();
+        await using var servers = await StartMixedClusterAsync();
 
         // An Ordo server has led. The remaining one needs the vote of the Python server.
         var killed = await KillOrdoLeaderAsync(servers);
@@ -26,7 +26,7 @@ public sealed class MixedClusterTests
         );
 
         // A Python server has led. It returns empty, and is again the only server that can vote.
-        await servers.KillAsync(LegacyServerId);
+        await servers.KillServerAsync(LegacyServerId);
         servers.StartLegacyReplicationServer(LegacyServerId);
         await AssertAllFollowAsync(servers, 1 - killed);
     }
@@ -34,27 +34,28 @@ public sealed class MixedClusterTests
     [Fact]
     public async Task Values_replicate_in_both_directions_and_survive_leader_failures()
     {
-        await using var servers = await StartAsync();
-        await SetAsync(servers, serverId: 0, "first");
+        await using var servers = await StartMixedClusterAsync();
+        await SetValueAsync(servers, serverId: 0, "first");
         await AssertReplicatedAsync(servers, "first");
 
         var killed = await KillOrdoLeaderAsync(servers);
         var remaining = 1 - killed;
-        await SetAsync(servers, serverId: remaining, "second");
+        await SetValueAsync(servers, serverId: remaining, "second");
         await AssertReplicatedAsync(servers, "first", "second");
 
         // The Ordo server forwards this write to the Python leader.
         await Eventually.TrueAsync("a write is committed in a term of the Python server", async () =>
         {
             await ElectLegacyServerAsync(servers);
-            var before = servers.GetState(LegacyServerId);
-            return await TrySetAsync(servers, remaining, "third") && servers.GetState(LegacyServerId) == before;
+            var before = servers.GetServerStateAndTerm(LegacyServerId);
+            return await TrySetValueAsync(servers, remaining, "third")
+                && servers.GetServerStateAndTerm(LegacyServerId) == before;
         });
-        servers.Start(killed);
+        servers.StartServer(killed);
         await AssertReplicatedAsync(servers, "first", "second", "third");
 
-        await servers.KillAsync(LegacyServerId);
-        await SetAsync(servers, serverId: killed, "fourth");
+        await servers.KillServerAsync(LegacyServerId);
+        await SetValueAsync(servers, serverId: killed, "fourth");
         await AssertReplicatedAsync(servers, "first", "second", "third", "fourth");
     }
 
@@ -79,7 +80,7 @@ public sealed class MixedClusterTests
             entries = new[] { entry },
         };
         await Eventually.TrueAsync("server 0 accepts the entry", async () =>
-            await servers.CallAsync(0, "RaftService/AppendEntries", append)
+            await servers.CallRpcAsync(0, "RaftService/AppendEntries", append)
             == $$"""{"term": {{OldTerm}}, "result": true}"""
         );
 
@@ -95,22 +96,22 @@ public sealed class MixedClusterTests
         );
 
         // Server 1 then needs the vote of the Python server, which compares the term of the no-op with its own copy.
-        servers.Start(1);
+        servers.StartServer(1);
         await AssertReplicatedAsync(servers, "first");
-        await servers.KillAsync(0);
+        await servers.KillServerAsync(0);
         await AssertAllFollowAsync(servers, leader: 1);
-        await SetAsync(servers, serverId: 1, "second");
+        await SetValueAsync(servers, serverId: 1, "second");
         await AssertReplicatedAsync(servers, "first", "second");
     }
 
-    private static async Task<RaftClusterHarness> StartAsync()
+    private static async Task<RaftClusterHarness> StartMixedClusterAsync()
     {
         var servers = new RaftClusterHarness(3, startedCount: 0);
         try
         {
             servers.StartLegacyReplicationServer(LegacyServerId);
-            servers.Start(0);
-            servers.Start(1);
+            servers.StartServer(0);
+            servers.StartServer(1);
             await AssertAllFollowAsync(servers, leader: null);
             return servers;
         }
@@ -124,7 +125,7 @@ public sealed class MixedClusterTests
     private static async Task<int> KillOrdoLeaderAsync(RaftClusterHarness servers)
     {
         var (leader, _) = await servers.WaitForLeaderAsync();
-        await servers.KillAsync(leader);
+        await servers.KillServerAsync(leader);
         return leader;
     }
 
@@ -137,7 +138,7 @@ public sealed class MixedClusterTests
             var (leader, _) = await servers.WaitForLeaderAsync();
             if (leader != LegacyServerId)
             {
-                await servers.CallAsync(leader, "RaftService/Suspend", new { period = 0.5 });
+                await servers.CallRpcAsync(leader, "RaftService/Suspend", new { period = 0.5 });
             }
 
             return leader == LegacyServerId;
@@ -159,7 +160,7 @@ public sealed class MixedClusterTests
             var expected = $$"""{"id": {{current}}, "address": "{{servers.GetAddress(current)}}"}""";
             foreach (var id in servers.RunningIds)
             {
-                if (await servers.CallAsync(id, "ClientService/GetLeader") != expected)
+                if (await servers.CallRpcAsync(id, "ClientService/GetLeader") != expected)
                 {
                     return false;
                 }
@@ -168,11 +169,11 @@ public sealed class MixedClusterTests
             return current == (leader ?? current);
         });
 
-    private static Task SetAsync(RaftClusterHarness servers, int serverId, string key) =>
-        Eventually.TrueAsync($"'{key}' is committed", () => TrySetAsync(servers, serverId, key));
+    private static Task SetValueAsync(RaftClusterHarness servers, int serverId, string key) =>
+        Eventually.TrueAsync($"'{key}' is committed", () => TrySetValueAsync(servers, serverId, key));
 
-    private static async Task<bool> TrySetAsync(RaftClusterHarness servers, int serverId, string key) =>
-        await servers.CallAsync(serverId, "ClientService/SetVal", new { key, value = $"{key} value" })
+    private static async Task<bool> TrySetValueAsync(RaftClusterHarness servers, int serverId, string key) =>
+        await servers.CallRpcAsync(serverId, "ClientService/SetVal", new { key, value = $"{key} value" })
         == """{"success": true}""";
 
     private static async Task AssertReplicatedAsync(RaftClusterHarness servers, params string[] keys)
@@ -182,7 +183,7 @@ public sealed class MixedClusterTests
             foreach (var key in keys)
             {
                 await Eventually.TrueAsync($"server {id} has '{key}'", async () =>
-                    await servers.CallAsync(id, "ClientService/GetVal", new { key })
+                    await servers.CallRpcAsync(id, "ClientService/GetVal", new { key })
                     == $$"""{"success": true, "value": "{{key}} value"}"""
                 );
             }

@@ -9,7 +9,7 @@ internal sealed class RaftClusterHarness : IAsyncDisposable
     private static readonly string[] RequiredPythonModules = ["grpc", "grpc_tools.protoc"];
 
     private readonly TemporaryFolder _folder = new();
-    private readonly Dictionary<int, TestProcess> _running = [];
+    private readonly Dictionary<int, TestProcess> _runningServers = [];
     private readonly int _basePort;
     private TestProcess? _client;
 
@@ -23,27 +23,28 @@ internal sealed class RaftClusterHarness : IAsyncDisposable
         );
         for (var id = 0; id < (startedCount ?? count); id++)
         {
-            Start(id);
+            StartServer(id);
         }
     }
 
     public string Folder => _folder.Path;
 
-    public IReadOnlyCollection<int> RunningIds => _running.Keys;
+    public IReadOnlyCollection<int> RunningIds => _runningServers.Keys;
 
-    public TestProcess this[int id] => _running[id];
+    public TestProcess this[int id] => _runningServers[id];
 
     public string GetAddress(int id) => $"127.0.0.1:{_basePort + id}";
 
     /// <summary>What a server has printed.</summary>
-    public string GetOutput(int id) => string.Join('\n', _running[id].OutputLines);
+    public string GetOutput(int id) => string.Join('\n', _runningServers[id].OutputLines);
 
-    public void Start(int id) => _running[id] = TestProcess.StartOrdo(_folder.Path, "classic", "raft", $"{id}");
+    public void StartServer(int id) =>
+        _runningServers[id] = TestProcess.StartOrdo(_folder.Path, "classic", "raft", $"{id}");
 
-    public async Task KillAsync(int id)
+    public async Task KillServerAsync(int id)
     {
-        await _running[id].KillAsync();
-        _running.Remove(id);
+        await _runningServers[id].KillAsync();
+        _runningServers.Remove(id);
     }
 
     /// <summary>A server of the election lab, written in Python, in the place of one of ours.</summary>
@@ -58,7 +59,7 @@ internal sealed class RaftClusterHarness : IAsyncDisposable
     /// Starts a Python server of the log replication lab (lab7_server.py). It counts among the running servers.
     /// </summary>
     public void StartLegacyReplicationServer(int id) =>
-        _running[id] = Python.StartScript(
+        _runningServers[id] = Python.StartScript(
             "Raft/lab7_server.py",
             RequiredPythonModules,
             $"{id}",
@@ -66,9 +67,9 @@ internal sealed class RaftClusterHarness : IAsyncDisposable
         );
 
     /// <summary>What a server printed last about itself.</summary>
-    public (string State, int Term) GetState(int id)
+    public (string State, int Term) GetServerStateAndTerm(int id)
     {
-        var tokens = _running[id]
+        var tokens = _runningServers[id]
             .OutputLines.LastOrDefault(line => line.StartsWith("I am a ", StringComparison.Ordinal))
             ?.Split(' ', '.');
         return tokens is null ? ("", -1) : (tokens[3], int.Parse(tokens[^1], CultureInfo.InvariantCulture));
@@ -80,7 +81,7 @@ internal sealed class RaftClusterHarness : IAsyncDisposable
         var leaders = new List<(int Id, int Term)>();
         await Eventually.TrueAsync("one server leads the others", () =>
         {
-            var states = _running.Keys.Select(id => (Id: id, Status: GetState(id))).ToList();
+            var states = _runningServers.Keys.Select(id => (Id: id, Status: GetServerStateAndTerm(id))).ToList();
             leaders =
             [
                 .. states
@@ -94,7 +95,7 @@ internal sealed class RaftClusterHarness : IAsyncDisposable
 
     /// <summary>Calls a server as a client of others does.</summary>
     /// <returns>The answer as JSON; for a call that failed its code and text.</returns>
-    public async Task<string> CallAsync(int id, string method, object? request = null)
+    public async Task<string> CallRpcAsync(int id, string method, object? request = null)
     {
         _client ??= Python.StartScript("Raft/raft_peer.py", RequiredPythonModules, "client");
         await _client.WriteInputLineAsync(
@@ -105,7 +106,7 @@ internal sealed class RaftClusterHarness : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var server in _running.Values)
+        foreach (var server in _runningServers.Values)
         {
             await server.DisposeAsync();
         }

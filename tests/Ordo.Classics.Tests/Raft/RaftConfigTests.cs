@@ -11,7 +11,10 @@ public sealed class RaftConfigTests
     public void Parses_the_published_file_format()
     {
         var config = RaftConfig.Parse(["0 127.0.0.1 50000", "", "7\tlocalhost  50001"], "config.conf");
-        Assert.Equal(["0 127.0.0.1:50000", "7 localhost:50001"], config.Members.Select(member => $"{config[member]}"));
+        Assert.Equal(
+            ["0 127.0.0.1:50000", "7 localhost:50001"],
+            config.MemberIds.Select(member => $"{config[member]}")
+        );
         Assert.Equal(new MemberId(2), config.FindMemberId(7));
         Assert.Equal(MemberId.None, config.FindMemberId(1));
     }

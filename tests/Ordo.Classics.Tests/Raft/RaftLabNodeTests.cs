@@ -29,7 +29,7 @@ public sealed class RaftLabNodeTests
     [Fact]
     public void New_leader_appends_no_entry_if_its_log_is_committed()
     {
-        Assert.True(Append(term: 1, previous: (0, 0), commit: 1, CreateEntry(1, 1, "a")));
+        Assert.True(SendAppendEntries(term: 1, previous: (0, 0), commit: 1, CreateEntry(1, 1, "a")));
 
         Assert.Empty(WinElection());
     }
@@ -37,13 +37,13 @@ public sealed class RaftLabNodeTests
     [Fact]
     public void New_leader_commits_earlier_entries_with_a_no_op_in_the_legacy_layout()
     {
-        Assert.True(Append(term: 4, previous: (0, 0), commit: 0, CreateEntry(1, 4, "a")));
+        Assert.True(SendAppendEntries(term: 4, previous: (0, 0), commit: 0, CreateEntry(1, 4, "a")));
 
         var noOp = Assert.Single(WinElection());
 
         // Field 1 is index 2, field 2 is term 5, and field 3 holds two empty strings.
         Assert.Equal("0802" + "1005" + "1A00" + "1A00", Convert.ToHexString(noOp.ToByteArray()));
-        Assert.Equal(["a"], _server.Values.Keys);
+        Assert.Equal(["a"], _server.KeyValueStore.Keys);
     }
 
     [Fact]
@@ -70,21 +70,23 @@ public sealed class RaftLabNodeTests
     [InlineData(1, 2)] // Its term is later than the leader's.
     public void Invalid_entry_is_rejected_but_counts_as_a_heartbeat(int index, int term)
     {
-        Assert.False(Append(term: 1, previous: (0, 0), commit: 1, CreateEntry(index, term, "a")));
+        Assert.False(SendAppendEntries(term: 1, previous: (0, 0), commit: 1, CreateEntry(index, term, "a")));
 
-        Assert.Empty(_server.Values);
+        Assert.Empty(_server.KeyValueStore);
         Assert.False(_server.Leader.IsNone);
     }
 
     [Fact]
     public void Rejects_an_append_that_conflicts_with_a_committed_entry()
     {
-        Assert.True(Append(term: 1, previous: (0, 0), commit: 1, CreateEntry(1, 1, "a")));
+        Assert.True(SendAppendEntries(term: 1, previous: (0, 0), commit: 1, CreateEntry(1, 1, "a")));
 
-        Assert.False(Append(term: 2, previous: (1, 2), commit: 2, CreateEntry(2, 2, "c")));
-        Assert.False(Append(term: 2, previous: (0, 0), commit: 2, CreateEntry(1, 2, "b"), CreateEntry(2, 2, "c")));
+        Assert.False(SendAppendEntries(term: 2, previous: (1, 2), commit: 2, CreateEntry(2, 2, "c")));
+        Assert.False(
+            SendAppendEntries(term: 2, previous: (0, 0), commit: 2, CreateEntry(1, 2, "b"), CreateEntry(2, 2, "c"))
+        );
 
-        Assert.Equal(["a"], _server.Values.Keys);
+        Assert.Equal(["a"], _server.KeyValueStore.Keys);
         Assert.Equal("I am a follower. Term: 2", _outputLines[^1]);
         Assert.Contains("leader 1 conflicts", Assert.Single(_warnings), StringComparison.Ordinal);
     }
@@ -116,7 +118,7 @@ public sealed class RaftLabNodeTests
             Command = { key, "value" },
         };
 
-    private bool Append(int term, (int Index, int Term) previous, int commit, params Entry[] entries)
+    private bool SendAppendEntries(int term, (int Index, int Term) previous, int commit, params Entry[] entries)
     {
         var request = new AppendEntriesRequest
         {
@@ -149,6 +151,6 @@ public sealed class RaftLabNodeTests
         var append = _server.DrainOutgoingCalls()[0];
         var accepted = new AppendEntriesResponse { Term = _server.Term, Success = true };
         _server.Receive(append.To, append.ToRaftMessage(accepted), _now);
-        return [.. ((AppendEntriesRequest)append.Request).Entries];
+        return [.. ((AppendEntriesRequest)append.GrpcRequest).Entries];
     }
 }

@@ -35,7 +35,7 @@ public sealed class RaftTests
     public async Task Published_client_session_produces_the_published_output()
     {
         await using var servers = new RaftClusterHarness(3);
-        await servers.KillAsync(((await servers.WaitForLeaderAsync()).Id + 1) % 3); // C
+        await servers.KillServerAsync(((await servers.WaitForLeaderAsync()).Id + 1) % 3); // C
         await using var client = TestProcess.StartOrdo(servers.Folder, "classic", "raft", "client");
         await client.WaitForNextOutputLineAsync(line => line == "The client starts");
 
@@ -59,7 +59,7 @@ public sealed class RaftTests
         await Eventually.TrueAsync("A is the leader, has the value, and is alone", async () =>
         {
             (serverA, serverB) = await ConnectToFollowerAsync(servers, client);
-            await servers.KillAsync(serverB);
+            await servers.KillServerAsync(serverB);
             await ConnectAsync(servers, client, serverA);
             if (
                 await SendCommandAsync(client, "getleader") == $"{serverA} {servers.GetAddress(serverA)}"
@@ -69,7 +69,7 @@ public sealed class RaftTests
                 return true;
             }
 
-            servers.Start(serverB);
+            servers.StartServer(serverB);
             return false;
         });
         Assert.Equal("False", await SendCommandAsync(client, "setval key1 200"));
@@ -77,7 +77,7 @@ public sealed class RaftTests
         Assert.Equal("False", await SendCommandAsync(client, "setval key2 300"));
         Assert.Equal("None", await SendCommandAsync(client, "getval key2"));
 
-        servers.Start(serverB);
+        servers.StartServer(serverB);
         foreach (var id in (int[])[serverA, serverB])
         {
             await ConnectAsync(servers, client, id);
@@ -96,7 +96,7 @@ public sealed class RaftTests
     {
         await using var servers = new RaftClusterHarness(3);
         var (firstLeader, term) = await servers.WaitForLeaderAsync();
-        await servers.KillAsync(firstLeader);
+        await servers.KillServerAsync(firstLeader);
         Assert.True((await servers.WaitForLeaderAsync()).Term > term);
     }
 
@@ -105,10 +105,10 @@ public sealed class RaftTests
     {
         await using var servers = new RaftClusterHarness(3);
         var (firstLeader, term) = await servers.WaitForLeaderAsync();
-        Assert.Equal("{}", await servers.CallAsync(firstLeader, "RaftService/Suspend", new { period = 10 }));
+        Assert.Equal("{}", await servers.CallRpcAsync(firstLeader, "RaftService/Suspend", new { period = 10 }));
         Assert.Equal(
             """{"error": "UNAVAILABLE", "text": "The server is currently suspended. Try again later."}""",
-            await servers.CallAsync(firstLeader, "RaftService/GetLeader")
+            await servers.CallRpcAsync(firstLeader, "RaftService/GetLeader")
         );
         await servers[firstLeader].WaitForOutputLineAsync(line => line == "Sleeping for 10 seconds");
         Assert.Equal(
@@ -118,7 +118,7 @@ public sealed class RaftTests
 
         await Eventually.TrueAsync("another one leads", () =>
             servers.RunningIds.Any(id =>
-                id != firstLeader && servers.GetState(id) is ("leader", var laterTerm) && laterTerm > term
+                id != firstLeader && servers.GetServerStateAndTerm(id) is ("leader", var laterTerm) && laterTerm > term
             )
         );
         await servers.WaitForLeaderAsync(); // Of all three, in one term.
@@ -132,10 +132,10 @@ public sealed class RaftTests
         Assert.DoesNotContain(servers[0].OutputLines, line =>
             line.StartsWith("I am a leader", StringComparison.Ordinal)
         );
-        Assert.Equal("""{"id": -1, "address": ""}""", await servers.CallAsync(0, "RaftService/GetLeader"));
+        Assert.Equal("""{"id": -1, "address": ""}""", await servers.CallRpcAsync(0, "RaftService/GetLeader"));
         Assert.Equal(
             """{"success": false}""",
-            await servers.CallAsync(0, "RaftService/SetVal", new { key = "a", value = "b" })
+            await servers.CallRpcAsync(0, "RaftService/SetVal", new { key = "a", value = "b" })
         );
         await servers[0].WaitForOutputLineAsync(line => line == "None");
         Assert.Contains("Command from client: getleader\nNone", servers.GetOutput(0), StringComparison.Ordinal);
@@ -159,40 +159,40 @@ public sealed class RaftTests
     {
         await using var servers = new RaftClusterHarness(1);
         await servers[0].WaitForOutputLineAsync(line => line == "I am a leader. Term: 1");
-        Assert.Equal("""{"term": 1, "id": 0}""", await servers.CallAsync(0, "ClientService/Connect"));
+        Assert.Equal("""{"term": 1, "id": 0}""", await servers.CallRpcAsync(0, "ClientService/Connect"));
         Assert.Equal(
             $$"""{"id": 0, "address": "{{servers.GetAddress(0)}}"}""",
-            await servers.CallAsync(0, "ClientService/GetLeader")
+            await servers.CallRpcAsync(0, "ClientService/GetLeader")
         );
         Assert.Equal(
             $$$"""{"leader": {"leader_id": 0, "leader_address": "{{{servers.GetAddress(0)}}}"}}""",
-            await servers.CallAsync(0, "Raft/get_leader")
+            await servers.CallRpcAsync(0, "Raft/get_leader")
         );
 
         Assert.Equal(
             """{"success": true}""",
-            await servers.CallAsync(0, "ClientService/SetVal", new { key = "key1", value = "ünö" })
+            await servers.CallRpcAsync(0, "ClientService/SetVal", new { key = "key1", value = "ünö" })
         );
         Assert.Equal(
             """{"success": true, "value": "\u00fcn\u00f6"}""",
-            await servers.CallAsync(0, "Raft/getval", new { key = "key1" })
+            await servers.CallRpcAsync(0, "Raft/getval", new { key = "key1" })
         );
         Assert.Equal(
             """{"success": true}""",
-            await servers.CallAsync(0, "Raft/setval", new { key = "key1", value = "2" })
+            await servers.CallRpcAsync(0, "Raft/setval", new { key = "key1", value = "2" })
         );
         Assert.Equal(
             """{"success": true, "value": "2"}""",
-            await servers.CallAsync(0, "ClientService/GetVal", new { key = "key1" })
+            await servers.CallRpcAsync(0, "ClientService/GetVal", new { key = "key1" })
         );
         Assert.Equal(
             """{"success": false, "value": "None"}""",
-            await servers.CallAsync(0, "ClientService/GetVal", new { key = "key2" })
+            await servers.CallRpcAsync(0, "ClientService/GetVal", new { key = "key2" })
         );
 
-        Assert.Equal("{}", await servers.CallAsync(0, "Raft/suspend", new { period = 0.25 }));
+        Assert.Equal("{}", await servers.CallRpcAsync(0, "Raft/suspend", new { period = 0.25 }));
         await Eventually.TrueAsync("it goes on", async () =>
-            await servers.CallAsync(0, "ClientService/Suspend", new { value = 0 }) == "{}"
+            await servers.CallRpcAsync(0, "ClientService/Suspend", new { value = 0 }) == "{}"
         );
         await servers[0].WaitForOutputLineAsync(line => line == "Sleeping for 0 seconds");
         Assert.Equal(
@@ -210,16 +210,16 @@ public sealed class RaftTests
         Assert.Contains("voted for 0", legacyServer.OutputLines);
         Assert.Equal(
             $$"""{"id": 0, "address": "{{servers.GetAddress(0)}}"}""",
-            await servers.CallAsync(0, "RaftService/GetLeader")
+            await servers.CallRpcAsync(0, "RaftService/GetLeader")
         );
 
         // If the server's election timeout expires between the two calls, it rejects the second. Try a later term then.
         var term = 0;
         await Eventually.TrueAsync("the server votes for server 2 and follows it", async () =>
         {
-            term = Math.Max(term, servers.GetState(0).Term) + 100;
+            term = Math.Max(term, servers.GetServerStateAndTerm(0).Term) + 100;
             var accepted = $$"""{"term": {{term}}, "result": true}""";
-            var vote = await servers.CallAsync(
+            var vote = await servers.CallRpcAsync(
                 0,
                 "RaftService/RequestVote",
                 new
@@ -231,7 +231,7 @@ public sealed class RaftTests
                 }
             );
             Assert.Equal(accepted, vote);
-            return await servers.CallAsync(
+            return await servers.CallRpcAsync(
                     0,
                     "RaftService/AppendEntries",
                     new
@@ -254,11 +254,11 @@ public sealed class RaftTests
         await servers[0].WaitForOutputLineAsync(line => line.StartsWith("I am a follower", StringComparison.Ordinal));
         Assert.Equal(
             """{"term": 1000, "result": true}""",
-            await servers.CallAsync(0, "RaftService/AppendEntries", new { term = 1000, id = 1 })
+            await servers.CallRpcAsync(0, "RaftService/AppendEntries", new { term = 1000, id = 1 })
         );
         Assert.Contains(
             "\"result\": false",
-            await servers.CallAsync(0, "RaftService/AppendEntries", new { term = 1000, id = 2 }),
+            await servers.CallRpcAsync(0, "RaftService/AppendEntries", new { term = 1000, id = 2 }),
             StringComparison.Ordinal
         );
         Assert.Empty(servers[0].ErrorLines);
@@ -275,11 +275,11 @@ public sealed class RaftTests
         {
             if (random.Next(4) == 0)
             {
-                await servers.CallAsync(random.Next(5), "RaftService/Suspend", new { period = random.NextSingle() });
+                await servers.CallRpcAsync(random.Next(5), "RaftService/Suspend", new { period = random.NextSingle() });
             }
 
             await Eventually.TrueAsync($"{write} is committed", async () =>
-                await servers.CallAsync(
+                await servers.CallRpcAsync(
                     random.Next(5),
                     "RaftService/SetVal",
                     new { key = $"{write}", value = $"{write}" }
@@ -292,7 +292,7 @@ public sealed class RaftTests
             foreach (var id in servers.RunningIds)
             {
                 await Eventually.TrueAsync($"{id} has {write}", async () =>
-                    await servers.CallAsync(id, "RaftService/GetVal", new { key = $"{write}" })
+                    await servers.CallRpcAsync(id, "RaftService/GetVal", new { key = $"{write}" })
                     == $$"""{"success": true, "value": "{{write}}"}"""
                 );
             }

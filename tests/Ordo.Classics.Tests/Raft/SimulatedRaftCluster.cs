@@ -25,7 +25,7 @@ internal sealed class SimulatedRaftCluster
         );
         _servers =
         [
-            .. _config.Members.Select(member => new RaftLabNode(
+            .. _config.MemberIds.Select(member => new RaftLabNode(
                 _config,
                 member,
                 _ => { },
@@ -49,7 +49,7 @@ internal sealed class SimulatedRaftCluster
     /// <summary>Lets the next thing happen: something arrives, or the timer of a server rings.</summary>
     public void Step()
     {
-        var nextToTick = _config.Members.MinBy(member => this[member].NextTickAt.Microseconds);
+        var nextToTick = _config.MemberIds.MinBy(member => this[member].NextTickAt.Microseconds);
         if (
             _pendingDeliveries.TryPeek(out var deliver, out var deliveryTime)
             && deliveryTime <= this[nextToTick].NextTickAt.Microseconds
@@ -65,7 +65,7 @@ internal sealed class SimulatedRaftCluster
             this[nextToTick].Tick(_now);
         }
 
-        foreach (var member in _config.Members)
+        foreach (var member in _config.MemberIds)
         {
             SendCallsAndCheckLeader(member);
         }
@@ -78,9 +78,11 @@ internal sealed class SimulatedRaftCluster
         {
             Send(member, call.To, () =>
             {
-                var response = call.Request is RequestVoteRequest vote
+                var response = call.GrpcRequest is RequestVoteRequest vote
                     ? call.ToRaftMessage(this[call.To].HandleRequestVote(vote, _now))
-                    : call.ToRaftMessage(this[call.To].HandleAppendEntries((AppendEntriesRequest)call.Request, _now));
+                    : call.ToRaftMessage(
+                        this[call.To].HandleAppendEntries((AppendEntriesRequest)call.GrpcRequest, _now)
+                    );
                 Send(call.To, member, () => this[member].Receive(call.To, response, _now));
             });
         }

@@ -60,10 +60,10 @@ public sealed class FixedSequencerTests
     public void Restarted_sequencer_resends_exactly_the_IDs_that_were_in_flight()
     {
         IssueIds(3);
-        Assert.Empty(Restart(7000, 7001));
+        Assert.Empty(RestartSequencer(7000, 7001));
 
         Receive(Client, Request);
-        Assert.Equal([(ServerA, Broadcast(4)), (ServerB, Broadcast(4))], Restart(7000, 7001));
+        Assert.Equal([(ServerA, Broadcast(4)), (ServerB, Broadcast(4))], RestartSequencer(7000, 7001));
         Assert.Equal([(ServerA, Broadcast(5)), (ServerB, Broadcast(5))], Receive(Client, Request));
     }
 
@@ -71,7 +71,7 @@ public sealed class FixedSequencerTests
     public void Added_server_receives_all_IDs_without_delaying_clients()
     {
         IssueIds(20);
-        Assert.Equal(CreateBroadcasts(Address.ForNode(7002), 1, 10), Restart(7000, 7002));
+        Assert.Equal(CreateBroadcasts(Address.ForNode(7002), 1, 10), RestartSequencer(7000, 7002));
         Receive(Client, Request);
         Assert.Equal([(Client, Response(21))], Receive(ServerA, Acknowledgment(21)));
     }
@@ -80,10 +80,10 @@ public sealed class FixedSequencerTests
     public void Server_added_back_to_the_configuration_receives_only_the_missed_IDs()
     {
         IssueIds(20);
-        Restart(7000);
+        RestartSequencer(7000);
         Receive(Client, Request);
         Receive(ServerA, Acknowledgment(21));
-        Assert.Equal([(ServerB, Broadcast(21))], Restart(7000, 7001));
+        Assert.Equal([(ServerB, Broadcast(21))], RestartSequencer(7000, 7001));
     }
 
     [Fact]
@@ -92,10 +92,13 @@ public sealed class FixedSequencerTests
         var positions = Enumerable
             .Range(1, SequencerNode.MaxFormerServers + 1)
             .ToDictionary(port => port, port => (long)port);
-        _disk = [new SequencerRecord(LastIssuedId: 5000, LastRespondedId: 5000, positions).ToBytes()];
-        Restart(7000);
+        _disk = [new SequencerStateRecord(LastIssuedId: 5000, LastRespondedId: 5000, positions).ToBytes()];
+        RestartSequencer(7000);
         Receive(Client, Request);
-        Assert.Equal([.. positions.Keys.Skip(1), 7000], SequencerRecord.Read(_disk).AcknowledgedIdByPort.Keys.Order());
+        Assert.Equal(
+            [.. positions.Keys.Skip(1), 7000],
+            SequencerStateRecord.Read(_disk).AcknowledgedIdByPort.Keys.Order()
+        );
     }
 
     [Fact]
@@ -151,7 +154,7 @@ public sealed class FixedSequencerTests
     [Fact]
     public void Server_holds_back_early_IDs_and_acknowledges_each_on_its_connection()
     {
-        _node = new ServerNode([]);
+        _node = new DeliveryServerNode([]);
         var (first, second, third) = (Address.ForClient(1), Address.ForClient(2), Address.ForClient(3));
         Assert.Empty(Receive(first, Broadcast(3)));
         Assert.Empty(Receive(second, Broadcast(2)));
@@ -161,15 +164,15 @@ public sealed class FixedSequencerTests
         );
 
         Assert.Equal([(Client, Acknowledgment(2))], Receive(Client, Broadcast(2)));
-        Assert.Equal(3, new ServerNode(_disk).LastDeliveredId);
+        Assert.Equal(3, new DeliveryServerNode(_disk).LastDeliveredId);
     }
 
     [Fact]
     public void Full_hold_back_queue_drops_its_highest_ID()
     {
-        _node = new ServerNode([]);
+        _node = new DeliveryServerNode([]);
         var floodingClient = Address.ForClient(2);
-        for (var offset = 0; offset < ServerNode.MaxHoldBackQueueLength; offset++)
+        for (var offset = 0; offset < DeliveryServerNode.MaxHoldBackQueueLength; offset++)
         {
             Assert.Empty(Receive(floodingClient, Broadcast(long.MaxValue - offset)));
         }
@@ -182,8 +185,8 @@ public sealed class FixedSequencerTests
     public void Sequencer_and_server_reject_each_others_records()
     {
         IssueIds(1);
-        Assert.Throws<FormatException>(() => new ServerNode(_disk));
-        Assert.Throws<FormatException>(() => new SequencerNode([7000], [new ServerRecord(1).ToBytes()]));
+        Assert.Throws<FormatException>(() => new DeliveryServerNode(_disk));
+        Assert.Throws<FormatException>(() => new SequencerNode([7000], [new ServerStateRecord(1).ToBytes()]));
     }
 
     private static IEnumerable<(Address, SequencerMessage)> CreateBroadcasts(Address server, int first, int last) =>
@@ -208,7 +211,7 @@ public sealed class FixedSequencerTests
         return _node.NextTickAt <= _now ? Step(() => _node.Tick(_now, _effects)) : [];
     }
 
-    private List<(Address To, SequencerMessage Message)> Restart(params int[] ports)
+    private List<(Address To, SequencerMessage Message)> RestartSequencer(params int[] ports)
     {
         _node = new SequencerNode(ports, _disk);
         return Step(() => _node.Start(_now, _effects));
@@ -221,9 +224,9 @@ public sealed class FixedSequencerTests
         applyInput();
         if (_effects.ReplacesRecords)
         {
-            _disk = [.. _effects.Records];
+            _disk = [.. _effects.RecordsToPersist];
         }
 
-        return [.. _effects.Messages];
+        return [.. _effects.OutgoingMessages];
     }
 }

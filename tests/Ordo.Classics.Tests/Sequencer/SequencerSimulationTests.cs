@@ -17,19 +17,19 @@ public sealed class SequencerSimulationTests
 
     [Fact]
     public void Detects_a_sequencer_that_does_not_persist_its_counter() =>
-        AssertCaught(SequencerScenario.UniqueIdsInvariant, inSequencer: true, node =>
-            new(node) { DropsRecords = true }
+        AssertBugDetected(SequencerScenario.UniqueIdsInvariant, inSequencer: true, node =>
+            new(node) { DropsJournalRecords = true }
         );
 
     [Fact]
     public void Detects_a_server_that_does_not_persist_its_position() =>
-        AssertCaught(SequencerScenario.DurabilityInvariant, inSequencer: false, node =>
-            new(node) { DropsRecords = true }
+        AssertBugDetected(SequencerScenario.DurabilityInvariant, inSequencer: false, node =>
+            new(node) { DropsJournalRecords = true }
         );
 
     [Fact]
     public void Detects_a_server_that_does_not_hold_back_early_IDs() =>
-        AssertCaught(SequencerScenario.DeliveryOrderInvariant, inSequencer: false, node =>
+        AssertBugDetected(SequencerScenario.DeliveryOrderInvariant, inSequencer: false, node =>
             new(node)
             {
                 AfterReceive = (from, message, effects) =>
@@ -39,28 +39,28 @@ public sealed class SequencerSimulationTests
 
     [Fact]
     public void Detects_a_sequencer_that_never_resends() =>
-        AssertCaught(SequencerScenario.ProgressInvariant, inSequencer: true, node =>
+        AssertBugDetected(SequencerScenario.ProgressInvariant, inSequencer: true, node =>
             new(node) { IgnoresTimeouts = true }
         );
 
     [Fact]
     public void Detects_a_sequencer_that_responds_before_the_servers_deliver() =>
-        AssertCaught(SequencerScenario.DeliveryBeforeResponseInvariant, inSequencer: true, node => new(node)
+        AssertBugDetected(SequencerScenario.DeliveryBeforeResponseInvariant, inSequencer: true, node => new(node)
             {
-                Rewrite = (message, _) => message.Kind == SequencerMessageKind.Response ? [] : [message],
+                RewriteMessage = (message, _) => message.Kind == SequencerMessageKind.Response ? [] : [message],
                 AfterReceive = (from, message, effects) =>
                 {
                     if (message.Kind == SequencerMessageKind.Request)
                     {
                         effects.Send(
                             from,
-                            SequencerMessage.Response(SequencerRecord.Read(effects.Records).LastIssuedId)
+                            SequencerMessage.Response(SequencerStateRecord.Read(effects.RecordsToPersist).LastIssuedId)
                         );
                     }
                 },
             });
 
-    private static void AssertCaught(
+    private static void AssertBugDetected(
         string invariant,
         bool inSequencer,
         Func<INode<SequencerMessage>, BuggyNode<SequencerMessage>> injectBug

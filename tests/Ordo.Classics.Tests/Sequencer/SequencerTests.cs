@@ -34,7 +34,7 @@ public sealed partial class SequencerTests : IDisposable
     [Fact]
     public async Task Thousand_concurrent_clients_get_unique_IDs_that_every_server_delivers()
     {
-        await using var sequencer = await StartAsync(servers: 3);
+        await using var sequencer = await StartSequencerAsync(servers: 3);
         Assert.Equal(Enumerable.Range(1, 1000), (await GetIdsAsync(1000, concurrency: 1000)).Order());
         for (var server = 0; server < 3; server++)
         {
@@ -54,7 +54,7 @@ public sealed partial class SequencerTests : IDisposable
     [Fact]
     public async Task Server_killed_under_load_catches_up_after_its_restart()
     {
-        await using var sequencer = await StartAsync(servers: 5, "--processes");
+        await using var sequencer = await StartSequencerAsync(servers: 5, "--processes");
         var victim = FindServerProcessId(sequencer, server: 2);
         var load = GetIdsAsync(300, concurrency: 50);
         await WaitForAcknowledgmentAsync(sequencer, server: 2, 50);
@@ -74,7 +74,7 @@ public sealed partial class SequencerTests : IDisposable
     [Fact]
     public async Task Suspended_server_is_skipped_and_catches_up_when_it_resumes()
     {
-        await using var sequencer = await StartAsync(servers: 2, "--processes");
+        await using var sequencer = await StartSequencerAsync(servers: 2, "--processes");
         var victim = FindServerProcessId(sequencer, server: 1);
         UnixProcess.Suspend(victim);
         try
@@ -95,12 +95,12 @@ public sealed partial class SequencerTests : IDisposable
     [Fact]
     public async Task IDs_continue_after_the_sequencer_and_its_servers_are_killed()
     {
-        await using (await StartAsync(servers: 2))
+        await using (await StartSequencerAsync(servers: 2))
         {
             Assert.Equal([1, 2, 3], await GetIdsAsync(3));
         }
 
-        await using var restarted = await StartAsync(servers: 3);
+        await using var restarted = await StartSequencerAsync(servers: 3);
         Assert.Equal([4, 5], await GetIdsAsync(2, request: "nothing"));
         await WaitForAcknowledgmentAsync(restarted, server: 2, 5);
     }
@@ -108,13 +108,13 @@ public sealed partial class SequencerTests : IDisposable
     [Fact]
     public async Task Restarted_sequencer_sends_the_IDs_that_a_server_missed()
     {
-        await using (await StartAsync(servers: 1, FirstExternalStartArguments))
+        await using (await StartSequencerAsync(servers: 1, FirstExternalStartArguments))
         {
             Assert.Equal([1, 2, 3], await GetIdsAsync(3));
         }
 
         await using var server = await StartLegacyServerAsync(server: 0, "original");
-        await using var restarted = await StartAsync(servers: 1, "--external-servers");
+        await using var restarted = await StartSequencerAsync(servers: 1, "--external-servers");
         await AssertDeliversAsync(server, 3);
     }
 
@@ -123,7 +123,7 @@ public sealed partial class SequencerTests : IDisposable
     {
         await using var first = await StartLegacyServerAsync(server: 0, "original");
         await using var second = await StartLegacyServerAsync(server: 1, "original");
-        await using var sequencer = await StartAsync(servers: 2, FirstExternalStartArguments);
+        await using var sequencer = await StartSequencerAsync(servers: 2, FirstExternalStartArguments);
         Assert.Equal(Enumerable.Range(1, 300), (await GetIdsAsync(300, concurrency: 50)).Order());
 
         var expected = Enumerable.Range(1, 300).SelectMany(id => (string[])[$"received b'{id}'", $"delivered {id}"]);
@@ -140,7 +140,7 @@ public sealed partial class SequencerTests : IDisposable
     public async Task Legacy_server_that_restarts_empty_receives_all_IDs_again(string mode)
     {
         await using var originalServer = await StartLegacyServerAsync(server: 0, mode);
-        await using var sequencer = await StartAsync(servers: 1, FirstExternalStartArguments);
+        await using var sequencer = await StartSequencerAsync(servers: 1, FirstExternalStartArguments);
         await GetIdsAsync(25);
         await WaitForAcknowledgmentAsync(sequencer, server: 0, 25);
         await originalServer.KillAsync();
@@ -156,7 +156,7 @@ public sealed partial class SequencerTests : IDisposable
     public async Task Invalid_response_is_logged_once_although_the_ID_is_resent()
     {
         await using var server = await StartLegacyServerAsync(server: 0, "ack");
-        await using var sequencer = await StartAsync(servers: 1, FirstExternalStartArguments);
+        await using var sequencer = await StartSequencerAsync(servers: 1, FirstExternalStartArguments);
         Assert.Equal([1], await GetIdsAsync(1));
 
         var expected = $"Server {GetServerPort(0)} responded with b'ACK' instead of b'1'.";
@@ -171,7 +171,7 @@ public sealed partial class SequencerTests : IDisposable
     public async Task Server_whose_data_was_deleted_receives_all_IDs_again()
     {
         await using var originalServer = await StartServerAsync(server: 0, "--data", "before");
-        await using var sequencer = await StartAsync(servers: 1, FirstExternalStartArguments);
+        await using var sequencer = await StartSequencerAsync(servers: 1, FirstExternalStartArguments);
         await GetIdsAsync(25);
         await originalServer.KillAsync();
         await GetIdsAsync(1);
@@ -213,7 +213,7 @@ public sealed partial class SequencerTests : IDisposable
     [Fact]
     public async Task Malformed_input_and_connection_floods_do_not_affect_other_clients()
     {
-        await using var sequencer = await StartAsync(servers: 1);
+        await using var sequencer = await StartSequencerAsync(servers: 1);
         foreach (var garbage in (string[])["get", "0", "-1", new('9', 30), "GET / HTTP/1.1\r\n\r\n"])
         {
             using var connection = await SendAsync(GetServerPort(0), garbage);
@@ -224,7 +224,7 @@ public sealed partial class SequencerTests : IDisposable
         try
         {
             // These exceed both the hold-back queue and the connection table, so the server must close some of them.
-            for (var offset = 0; offset <= ServerNode.MaxHoldBackQueueLength; offset++)
+            for (var offset = 0; offset <= DeliveryServerNode.MaxHoldBackQueueLength; offset++)
             {
                 flood.Add(await SendAsync(GetServerPort(0), $"{long.MaxValue - offset}"));
             }
@@ -252,7 +252,7 @@ public sealed partial class SequencerTests : IDisposable
     [Tier(TestTier.Default)]
     public async Task Interactive_client_requests_an_ID_for_get_and_ignores_other_input()
     {
-        await using var sequencer = await StartAsync(servers: 1);
+        await using var sequencer = await StartSequencerAsync(servers: 1);
         var client = await TestProcess.RunAsync(
             _folder.Path,
             Repository.OrdoExecutable,
@@ -298,15 +298,15 @@ public sealed partial class SequencerTests : IDisposable
     [Fact]
     public async Task Rejects_a_data_directory_that_is_in_use_or_has_lost_the_counter()
     {
-        await using (var sequencer = await StartAsync(servers: 1))
+        await using (var sequencer = await StartSequencerAsync(servers: 1))
         {
             await GetIdsAsync(1);
             await WaitForAcknowledgmentAsync(sequencer, server: 0, 1);
-            (await RunAsync()).AssertSingleError(1, "is in use by another process");
+            (await RunSequencerAsync()).AssertSingleError(1, "is in use by another process");
         }
 
         Directory.Delete(_folder["ordo-data/sequencer/sequencer"], recursive: true);
-        (await RunAsync()).AssertSingleError(
+        (await RunSequencerAsync()).AssertSingleError(
             1,
             $"Server {GetServerPort(0)} has delivered ID 1",
             "would issue it again"
@@ -317,24 +317,29 @@ public sealed partial class SequencerTests : IDisposable
             _folder[$"ordo-data/sequencer/server-{GetServerPort(0)}"],
             _folder["ordo-data/sequencer/server-1"]
         );
-        (await RunAsync()).AssertSingleError(1, "Server 1 has delivered ID 1");
+        (await RunSequencerAsync()).AssertSingleError(1, "Server 1 has delivered ID 1");
     }
 
     [Fact]
     public async Task Lost_counter_with_external_servers_requires_continue_after()
     {
         await using var server = await StartLegacyServerAsync(server: 0, "original");
-        await using (var sequencer = await StartAsync(servers: 1, FirstExternalStartArguments))
+        await using (var sequencer = await StartSequencerAsync(servers: 1, FirstExternalStartArguments))
         {
             Assert.Equal([1, 2, 3], await GetIdsAsync(3));
             await AssertDeliversAsync(server, 3);
         }
 
         Directory.Delete(_folder["ordo-data"], recursive: true);
-        (await RunAsync("--external-servers")).AssertSingleError(1, "has no counter", "--continue-after");
+        (await RunSequencerAsync("--external-servers")).AssertSingleError(1, "has no counter", "--continue-after");
 
         // A duplicate would block the original server.
-        await using var restarted = await StartAsync(servers: 1, "--external-servers", "--continue-after", "3");
+        await using var restarted = await StartSequencerAsync(
+            servers: 1,
+            "--external-servers",
+            "--continue-after",
+            "3"
+        );
         Assert.Equal([4], await GetIdsAsync(1));
         await AssertDeliversAsync(server, 4);
     }
@@ -357,7 +362,7 @@ public sealed partial class SequencerTests : IDisposable
 
         async Task IssueAsync(int expected)
         {
-            await using var sequencer = await StartAsync(servers: 1);
+            await using var sequencer = await StartSequencerAsync(servers: 1);
             Assert.Equal([expected], await GetIdsAsync(1));
             await WaitForAcknowledgmentAsync(sequencer, server: 0, expected);
         }
@@ -373,7 +378,7 @@ public sealed partial class SequencerTests : IDisposable
             "",
             TestCancellation
         );
-        (await RunAsync()).AssertSingleError(1, "an earlier version of the sequencer", "--data");
+        (await RunSequencerAsync()).AssertSingleError(1, "an earlier version of the sequencer", "--data");
     }
 
     [Theory]
@@ -384,7 +389,7 @@ public sealed partial class SequencerTests : IDisposable
     {
         using var blockingListener = new TcpListener(IPAddress.Loopback, _sequencerPort + offset);
         blockingListener.Start();
-        (await RunAsync(options)).AssertSingleError(1, $"127.0.0.1:{_sequencerPort + offset} is taken");
+        (await RunSequencerAsync(options)).AssertSingleError(1, $"127.0.0.1:{_sequencerPort + offset} is taken");
     }
 
     [Theory]
@@ -392,7 +397,7 @@ public sealed partial class SequencerTests : IDisposable
     [InlineData("Use either --processes or --external-servers", "--processes", "--external-servers")]
     [InlineData("'start'", "start")]
     public async Task Invalid_arguments_are_reported_in_one_line(string message, params string[] arguments) =>
-        (await RunAsync(arguments)).AssertSingleError(2, message);
+        (await RunSequencerAsync(arguments)).AssertSingleError(2, message);
 
     public void Dispose() => _folder.Dispose();
 
@@ -425,7 +430,7 @@ public sealed partial class SequencerTests : IDisposable
     /// <summary>The test of the source: 48 servers, and three clients that share the IDs 1 to 20.</summary>
     private async Task RunPublishedScenarioAsync(params string[] options)
     {
-        await using var sequencer = await StartAsync(ConfiguredServerCount, options);
+        await using var sequencer = await StartSequencerAsync(ConfiguredServerCount, options);
         var clients = await Task.WhenAll(GetIdsAsync(7), GetIdsAsync(6), GetIdsAsync(7));
         Assert.Equal(Enumerable.Range(1, 20), clients.SelectMany(ids => ids).Order());
         Assert.All(clients, ids => Assert.Equal(ids.Order(), ids));
@@ -459,10 +464,10 @@ public sealed partial class SequencerTests : IDisposable
             )
             .Select(line => int.Parse(line.Split('\'')[1], CultureInfo.InvariantCulture));
 
-    private Task<ProcessResult> RunAsync(params string[] options) =>
+    private Task<ProcessResult> RunSequencerAsync(params string[] options) =>
         TestProcess.RunOrdoAsync(_folder.Path, ["classic", "sequencer", "--config", "config.py", .. options]);
 
-    private async Task<TestProcess> StartAsync(int servers, params string[] options)
+    private async Task<TestProcess> StartSequencerAsync(int servers, params string[] options)
     {
         var sequencer = TestProcess.StartOrdo(
             _folder.Path,

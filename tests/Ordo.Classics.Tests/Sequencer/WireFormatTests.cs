@@ -31,9 +31,12 @@ public sealed class WireFormatTests
         Assert.Equal(lastId, WireFormat.ParseAcknowledgment(Encoding.ASCII.GetBytes(response), sentId: 9));
 
     [Fact]
-    public void Quoted_message_is_escaped_and_truncated()
+    public void Displayed_message_is_escaped_and_truncated()
     {
-        Assert.Equal(@"b'OK\x0a\x1b\x27\x5c\xff'", WireFormat.Quote([.. "OK\n\e'\\"u8, 0xff]));
-        Assert.Equal($"b'{new string('x', 40)}'...", WireFormat.Quote(Encoding.ASCII.GetBytes(new string('x', 41))));
+        Assert.Equal(@"b'OK\x0a\x1b\x27\x5c\xff'", WireFormat.FormatForDisplay([.. "OK\n\e'\\"u8, 0xff]));
+        Assert.Equal(
+            $"b'{new string('x', 40)}'...",
+            WireFormat.FormatForDisplay(Encoding.ASCII.GetBytes(new string('x', 41)))
+        );
     }
 }

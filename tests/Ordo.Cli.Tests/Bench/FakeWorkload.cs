@@ -4,7 +4,7 @@ using Ordo.CommandLine;
 namespace Ordo.Cli.Tests.Bench;
 
 /// <summary>Three members, the last of which leads, that answer at once.</summary>
-internal sealed class FakeWorkload : IWorkload
+internal sealed class FakeWorkload : IBenchmarkWorkload
 {
     private static readonly TimeSpan SlowRequestDelay = TimeSpan.FromMilliseconds(1);
 
@@ -43,10 +43,10 @@ internal sealed class FakeWorkload : IWorkload
     }
 
     /// <summary>Who leads, each time somebody asks; then the last member.</summary>
-    public Queue<int> Leaders { get; init; } = new();
+    public Queue<int> ScriptedLeaders { get; init; } = new();
 
     public Task<int> FindLeaderAsync(CancellationToken stop) =>
-        Task.FromResult(Leaders.TryDequeue(out var leader) ? leader : 2);
+        Task.FromResult(ScriptedLeaders.TryDequeue(out var leader) ? leader : 2);
 
     public void BeginRun() => _lastId = 0;
 

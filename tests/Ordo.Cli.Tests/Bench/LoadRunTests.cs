@@ -150,7 +150,7 @@ public sealed class LoadRunTests
     [InlineData(LoadPlan.AllMembersTarget, 0)]
     public async Task Leader_change_causes_a_warning_only_when_targeting_the_leader(string target, int warningCount)
     {
-        var result = await RunAsync(new FakeWorkload { Leaders = new([2, 0]) }, callers: 1, target);
+        var result = await RunAsync(new FakeWorkload { ScriptedLeaders = new([2, 0]) }, callers: 1, target);
         Assert.Equal(warningCount, result.Warnings.Count);
         Assert.All(result.Warnings, warning =>
             Assert.Contains("another member leads now", warning, StringComparison.Ordinal)

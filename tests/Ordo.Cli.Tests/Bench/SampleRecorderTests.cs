@@ -16,7 +16,7 @@ public sealed class SampleRecorderTests
     public void Reports_missing_and_duplicate_ids(int step, string? expectedViolation, long[] numbers)
     {
         var recorder = CreateRecorder(numbers.Select(number => (number, TimeSpan.Zero)));
-        Assert.Equal(expectedViolation, recorder.FindViolation(step));
+        Assert.Equal(expectedViolation, recorder.FindMissingOrDuplicateId(step));
     }
 
     [Fact]
@@ -27,7 +27,7 @@ public sealed class SampleRecorderTests
         Assert.False(recorder.Add(2, TimeSpan.Zero));
         Assert.False(recorder.Add(3, TimeSpan.Zero));
         Assert.Equal(3, recorder.Count);
-        Assert.Null(recorder.FindViolation(1));
+        Assert.Null(recorder.FindMissingOrDuplicateId(1));
     }
 
     [Fact]

@@ -8,10 +8,10 @@ namespace Ordo.Cli.Tests.Demo;
 /// <summary>The callers of the demo, and what is kept of them.</summary>
 public sealed class DemoCallersTests : IDisposable
 {
-    private const int Capacity = 1000;
+    private const int RecorderCapacity = 1000;
 
     private readonly CancellationTokenSource _stop = new();
-    private readonly DemoState _state = new(new SampleRecorder(Capacity, callers: 3), callers: 3);
+    private readonly DemoStatistics _state = new(new SampleRecorder(RecorderCapacity, callers: 3), callers: 3);
     private long _lastId;
 
     [Fact]
@@ -24,19 +24,19 @@ public sealed class DemoCallersTests : IDisposable
         ]);
         Assert.Equal("none", (await Assert.ThrowsAsync<CommandException>(() => running)).Message);
         Assert.True(_stop.IsCancellationRequested);
-        Assert.False(_state.IsFull); // It is not what ended them.
+        Assert.False(_state.IsRecorderFull); // It is not what ended them.
     }
 
     [Fact]
     public async Task Callers_stop_when_the_recorder_is_full()
     {
         await new DemoCallers(_state, _stop).RunAsync([NextAsync, NextAsync, NextAsync]);
-        Assert.True(_stop.IsCancellationRequested && _state.IsFull);
-        Assert.InRange(_state.IdCount, Capacity, Capacity + 2);
+        Assert.True(_stop.IsCancellationRequested && _state.IsRecorderFull);
+        Assert.InRange(_state.IdCount, RecorderCapacity, RecorderCapacity + 2);
     }
 
     [Fact]
-    public void AllWereServedSince_requires_a_later_request_from_every_caller()
+    public void AllCallersWereServedSince_requires_a_later_request_from_each()
     {
         var before = Stopwatch.GetTimestamp();
         var killedAt = before + Stopwatch.Frequency;
@@ -45,9 +45,9 @@ public sealed class DemoCallersTests : IDisposable
         _state.RecordId(caller: 1, id: 2, after);
         _state.RecordId(caller: 1, id: 3, after);
         _state.RecordId(caller: 2, id: 4, before);
-        Assert.False(_state.AllWereServedSince(killedAt));
+        Assert.False(_state.AllCallersWereServedSince(killedAt));
         _state.RecordId(caller: 2, id: 5, after);
-        Assert.True(_state.AllWereServedSince(killedAt));
+        Assert.True(_state.AllCallersWereServedSince(killedAt));
     }
 
     [Fact]

@@ -18,7 +18,7 @@ public sealed class LiveDemoViewTests
     [Fact]
     public void Frame_fits_80_columns_and_shows_killed_members()
     {
-        var state = new DemoState(new SampleRecorder(10, 1), callers: 1);
+        var state = new DemoStatistics(new SampleRecorder(10, 1), callers: 1);
         state.RecordId(caller: 0, id: 7, Stopwatch.GetTimestamp());
         var events = Enumerable
             .Range(1, 11)
@@ -35,7 +35,7 @@ public sealed class LiveDemoViewTests
         );
     }
 
-    private static string Render(DemoState state, IEnumerable<string> events)
+    private static string Render(DemoStatistics state, IEnumerable<string> events)
     {
         var output = new StringWriter();
         var console = AnsiConsole.Create(

@@ -30,8 +30,8 @@ public sealed class LocalClusterDirectoryTests : IDisposable
     [Fact]
     public void Directory_of_a_cluster_that_never_started_is_replaced()
     {
-        Open(3, _freePort).Dispose();
-        using var recreated = Open(2, _freePort + 1);
+        OpenDirectory(3, _freePort).Dispose();
+        using var recreated = OpenDirectory(2, _freePort + 1);
         Assert.Equal(ClusterFile.Create(2, _freePort + 1).Members, recreated.Cluster.Members);
         Assert.False(Directory.Exists(Path.Combine(DataPath, "member-3")));
     }
@@ -39,7 +39,7 @@ public sealed class LocalClusterDirectoryTests : IDisposable
     [Fact]
     public void Directory_of_a_started_cluster_rejects_different_settings()
     {
-        Open(3, _freePort).Dispose();
+        OpenDirectory(3, _freePort).Dispose();
         using (var member = MemberDirectory.Open(Path.Combine(DataPath, "member-3"), new MemberId(3)))
         {
             member.UpdateIdentity(member.Identity with { HasStarted = true });
@@ -47,14 +47,14 @@ public sealed class LocalClusterDirectoryTests : IDisposable
 
         Assert.Equal(CommandException.UsageExitCode, AssertOpenFails(2, _freePort).ExitCode);
         Assert.Equal(CommandException.UsageExitCode, AssertOpenFails(3, _freePort + 1).ExitCode);
-        using var reopened = Open(null, null);
+        using var reopened = OpenDirectory(null, null);
         Assert.Equal(3, reopened.Cluster.Members.Count);
     }
 
     [Fact]
     public void Missing_member_directory_prevents_replacing_the_cluster()
     {
-        Open(3, _freePort).Dispose();
+        OpenDirectory(3, _freePort).Dispose();
         Directory.Delete(Path.Combine(DataPath, "member-1"), recursive: true);
         Assert.Equal(CommandException.UsageExitCode, AssertOpenFails(2, _freePort).ExitCode);
     }
@@ -66,9 +66,9 @@ public sealed class LocalClusterDirectoryTests : IDisposable
         Assert.Contains("Give --data a directory", AssertOpenFails(3, _freePort).Message, StringComparison.Ordinal);
     }
 
-    private LocalClusterDirectory Open(int? members, int? basePort) =>
+    private LocalClusterDirectory OpenDirectory(int? members, int? basePort) =>
         LocalClusterDirectory.Open(DataPath, members, basePort);
 
     private CommandException AssertOpenFails(int? members, int? basePort) =>
-        Assert.Throws<CommandException>(() => Open(members, basePort));
+        Assert.Throws<CommandException>(() => OpenDirectory(members, basePort));
 }

@@ -93,7 +93,7 @@ public sealed class LocalClusterTests
         public Task RunAsync(bool autoRestart, CancellationToken stop) =>
             new LocalCluster(
                 Members,
-                StartAsync,
+                StartMemberAsync,
                 new MemberCommandLine("ordo.json", memberCount: 3),
                 this,
                 new StartupMonitor(Members, NeverReadyAsync, this),
@@ -132,7 +132,7 @@ public sealed class LocalClusterTests
 
         private void Report(string message) => _reports.Writer.TryWrite(message);
 
-        private Task<IRunningMember> StartAsync(ClusterFileMember member)
+        private Task<IRunningMember> StartMemberAsync(ClusterFileMember member)
         {
             if (member.Id == FailingMemberId)
             {

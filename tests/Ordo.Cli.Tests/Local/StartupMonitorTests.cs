@@ -14,11 +14,11 @@ public sealed class StartupMonitorTests
     {
         var harness = new StartupMonitorHarness();
         var running = harness.Monitor.RunAsync(TestContext.Current.CancellationToken);
-        harness.SetReady(2);
+        harness.SetMemberReady(2);
         harness.Monitor.OnMemberExited(Members[0]);
-        harness.SetReady(3);
+        harness.SetMemberReady(3);
         Assert.Equal("ready 2 3 late 1", await harness.ReadReportAsync());
-        harness.SetReady(1);
+        harness.SetMemberReady(1);
         Assert.Equal("joined 1", await harness.ReadReportAsync());
         await running;
     }
@@ -28,12 +28,12 @@ public sealed class StartupMonitorTests
     {
         var harness = new StartupMonitorHarness();
         var running = harness.Monitor.RunAsync(TestContext.Current.CancellationToken);
-        harness.SetReady(1);
+        harness.SetMemberReady(1);
         harness.Monitor.OnMemberExited(Members[1]);
         harness.Monitor.OnMemberExited(Members[2]);
-        harness.SetReady(2);
+        harness.SetMemberReady(2);
         Assert.Equal("ready 1 2 late 3", await harness.ReadReportAsync());
-        harness.SetReady(3);
+        harness.SetMemberReady(3);
         await running;
     }
 
@@ -64,7 +64,7 @@ public sealed class StartupMonitorTests
 
         public bool HasNoReports => !_reports.Reader.TryRead(out _);
 
-        public void SetReady(int member) => _ready[member].SetResult();
+        public void SetMemberReady(int member) => _ready[member].SetResult();
 
         public async Task<string> ReadReportAsync() =>
             await _reports.Reader.ReadAsync(TestContext.Current.CancellationToken);

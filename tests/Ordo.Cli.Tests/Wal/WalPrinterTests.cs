@@ -163,7 +163,7 @@ public sealed class WalPrinterTests
                 MemberMetadata.Empty
             )
         );
-        log.SealTail();
+        log.AppendTailMarker();
         log.Write([1, 2, 3]);
         log.Flush();
         return disk;

@@ -7,18 +7,18 @@ namespace Ordo.Cli.Tests.Watch;
 /// <summary>The end of a watch, when ids are under way that nobody may lose without a word.</summary>
 public sealed class IdWatchLoopTests : IDisposable
 {
-    private readonly ManualTimeProvider _timers = new();
-    private readonly ConnectionMonitor _connections = new();
+    private readonly ManualTimeProvider _timeProvider = new();
+    private readonly ConnectionMonitor _connectionMonitor = new();
     private readonly CancellationTokenSource _stop = new();
-    private readonly TaskCompletionSource<IdRange> _outcome = new();
+    private readonly TaskCompletionSource<IdRange> _canceledRequestOutcome = new();
 
     [Fact]
     public async Task Response_after_cancellation_is_counted_with_its_latency()
     {
         var statistics = new WatchStatistics(TimeProvider.System);
         var watchTask = await StartAndCancelWatchAsync(statistics);
-        _timers.Advance(TimeSpan.FromMilliseconds(5));
-        _outcome.SetResult(new IdRange(8, 8));
+        _timeProvider.Advance(TimeSpan.FromMilliseconds(5));
+        _canceledRequestOutcome.SetResult(new IdRange(8, 8));
         await watchTask;
         Assert.Equal(
             (2, 8, 0, 0),
@@ -32,7 +32,7 @@ public sealed class IdWatchLoopTests : IDisposable
     {
         var statistics = new WatchStatistics(TimeProvider.System);
         var watchTask = await StartAndCancelWatchAsync(statistics);
-        (await _timers.WaitForNextTimerAsync()).Fire();
+        (await _timeProvider.WaitForNextTimerAsync()).Fire();
         await watchTask;
         Assert.Equal((1, 0, 1), (statistics.IdCount, statistics.FailureCount, statistics.UnknownOutcomeCount));
     }
@@ -44,7 +44,7 @@ public sealed class IdWatchLoopTests : IDisposable
     {
         var statistics = new WatchStatistics(TimeProvider.System);
         var watchTask = await StartAndCancelWatchAsync(statistics);
-        _outcome.SetException(
+        _canceledRequestOutcome.SetException(
             isOutcomeUnknown ? new OrdoOutcomeUnknownException("?") : new OrdoUnavailableException("no")
         );
         await watchTask;
@@ -53,7 +53,7 @@ public sealed class IdWatchLoopTests : IDisposable
 
     public void Dispose()
     {
-        _connections.Dispose();
+        _connectionMonitor.Dispose();
         _stop.Dispose();
     }
 
@@ -65,10 +65,10 @@ public sealed class IdWatchLoopTests : IDisposable
         var watchTask = new IdWatchLoop(
             new WatchOptions("s", Count: 1, TimeSpan.Zero, Json: false),
             RequestIdsAsync,
-            _connections,
+            _connectionMonitor,
             statistics,
             TextWriter.Null,
-            _timers
+            _timeProvider
         ).RunAsync(_stop.Token);
         await secondRequestSent.Task;
         await _stop.CancelAsync();
@@ -85,7 +85,7 @@ public sealed class IdWatchLoopTests : IDisposable
             await using var registration = stop.Register(canceled.SetResult);
             secondRequestSent.SetResult();
             await canceled.Task;
-            throw new OrdoCanceledException(_outcome.Task, stop);
+            throw new OrdoCanceledException(_canceledRequestOutcome.Task, stop);
         }
     }
 }

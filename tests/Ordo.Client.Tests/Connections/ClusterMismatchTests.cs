@@ -107,8 +107,8 @@ public sealed class ClusterMismatchTests
         await using var member = await FakeMember.StartAsync(cluster);
         await using var client = ClientHarness.CreateClient(ClientHarness.CreateOptions(members: member));
         var received = new TaskCompletionSource();
-        member.BehaviorSelector = _ => ItemBehavior.ApplyWithoutReply;
-        member.OnItemReceived = _ => received.TrySetResult();
+        member.BehaviorSelector = _ => RequestBehavior.ApplyWithoutReply;
+        member.OnRequestReceived = _ => received.TrySetResult();
         var call = client.GetSequence("orders").NextAsync().AsTask();
         await received.Task;
         await member.StopAsync();

@@ -90,7 +90,7 @@ public sealed class MemberSelectorTests
         foreach (var address in selector.Addresses.ToList())
         {
             Assert.Null(selector.AllExcludedReason);
-            selector.Exclude(address, "another cluster");
+            selector.ExcludeMember(address, "another cluster");
         }
 
         Assert.Equal("another cluster", selector.AllExcludedReason);

@@ -57,7 +57,7 @@ public sealed class ResourceLeakTests
             [
                 orders.GetAsync(cancellationToken: cancellationSource.Token),
                 orders.RemoveAsync(cancellationSource.Token),
-                ListAsync(harness.Client, cancellationSource.Token),
+                ListSequencesAsync(harness.Client, cancellationSource.Token),
                 orders.CreateAsync(cancellationToken: cancellationSource.Token),
             ];
             await cancellationSource.CancelAsync();
@@ -118,9 +118,9 @@ public sealed class ResourceLeakTests
     }
 
     private static bool IsIdle(OrdoClient client) =>
-        (client.Streams.RunningCount, client.Streams.PendingCount) == (0, 0);
+        (client.Streams.RunningStreamCount, client.Streams.PendingRequestCount) == (0, 0);
 
-    private static async Task ListAsync(OrdoClient client, CancellationToken cancellation)
+    private static async Task ListSequencesAsync(OrdoClient client, CancellationToken cancellation)
     {
         await foreach (var sequence in client.ListSequencesAsync(cancellationToken: cancellation))
         {
@@ -137,8 +137,8 @@ public sealed class ResourceLeakTests
             {
                 member.BehaviorSelector = item =>
                     item.Number % 5 == 0 && Interlocked.Increment(ref failures) <= 2
-                        ? ItemBehavior.ApplyAndDisconnect
-                        : ItemBehavior.Apply;
+                        ? RequestBehavior.ApplyAndDisconnect
+                        : RequestBehavior.Apply;
             }
 
             using var cancellationSource = new CancellationTokenSource();

@@ -72,7 +72,7 @@ internal sealed class FakeCluster
     }
 
     /// <summary>Does one item of a session, once.</summary>
-    public NextItemReply ApplyItem(ulong session, ulong lowestPending, NextItem item)
+    public NextItemReply ApplyNextIdRequest(ulong session, ulong lowestPending, NextItem item)
     {
         lock (_lock)
         {

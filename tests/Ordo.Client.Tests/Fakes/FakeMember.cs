@@ -12,7 +12,7 @@ using Ordo.Protocol.V1;
 namespace Ordo.Client.Tests.Fakes;
 
 /// <summary>What a member does with one item.</summary>
-internal enum ItemBehavior
+internal enum RequestBehavior
 {
     /// <summary>Does it and answers.</summary>
     Apply,
@@ -57,7 +57,7 @@ internal sealed class FakeMember : IAsyncDisposable
     public string Address => $"127.0.0.1:{Port}";
 
     /// <summary>What becomes of an item.</summary>
-    public Func<NextItem, ItemBehavior> BehaviorSelector { get; set; } = _ => ItemBehavior.Apply;
+    public Func<NextItem, RequestBehavior> BehaviorSelector { get; set; } = _ => RequestBehavior.Apply;
 
     /// <summary>Fails calls with one answer; null does them.</summary>
     public Func<string, RpcException?> CallErrorSelector { get; set; } = _ => null;
@@ -74,10 +74,10 @@ internal sealed class FakeMember : IAsyncDisposable
     public Action<string> OnCallReceived { get; set; } = _ => { };
 
     /// <summary>Told of each item that came.</summary>
-    public Action<NextItem> OnItemReceived { get; set; } = _ => { };
+    public Action<NextItem> OnRequestReceived { get; set; } = _ => { };
 
     /// <summary>The items of each frame that came.</summary>
-    public List<int> FrameItemCounts { get; } = [];
+    public List<int> RequestCountsPerFrame { get; } = [];
 
     /// <summary>Whether it tells of the other members.</summary>
     public bool AdvertisesPeers { get; set; } = true;
@@ -187,7 +187,7 @@ internal sealed class FakeMember : IAsyncDisposable
         }
     }
 
-    private DescribeReply Describe() =>
+    private DescribeReply CreateDescribeReply() =>
         new()
         {
             ResponderId = (uint)_id,
@@ -208,7 +208,7 @@ internal sealed class FakeMember : IAsyncDisposable
             },
         };
 
-    private async Task NextStreamAsync(
+    private async Task HandleNextIdStreamAsync(
         IAsyncStreamReader<NextFrame> requests,
         IServerStreamWriter<NextReplyFrame> replies,
         ServerCallContext call
@@ -221,14 +221,14 @@ internal sealed class FakeMember : IAsyncDisposable
             {
                 var frame = requests.Current;
                 var replyFrame = new NextReplyFrame();
-                lock (FrameItemCounts)
+                lock (RequestCountsPerFrame)
                 {
-                    FrameItemCounts.Add(frame.Items.Count);
+                    RequestCountsPerFrame.Add(frame.Items.Count);
                 }
 
                 foreach (var item in frame.Items)
                 {
-                    if (HandleItem(frame, item, call) is { } reply)
+                    if (HandleNextIdRequest(frame, item, call) is { } reply)
                     {
                         replyFrame.Items.Add(reply);
                     }
@@ -243,28 +243,28 @@ internal sealed class FakeMember : IAsyncDisposable
         }
     }
 
-    private NextItemReply? HandleItem(NextFrame frame, NextItem item, ServerCallContext call)
+    private NextItemReply? HandleNextIdRequest(NextFrame frame, NextItem item, ServerCallContext call)
     {
         var behavior = BehaviorSelector(item);
-        var reply = behavior is ItemBehavior.Drop or ItemBehavior.ReplyUnavailable
+        var reply = behavior is RequestBehavior.Drop or RequestBehavior.ReplyUnavailable
             ? null
-            : _cluster.ApplyItem(frame.SessionId, frame.LowestPending, item);
-        if (behavior == ItemBehavior.ApplyAndDisconnect)
+            : _cluster.ApplyNextIdRequest(frame.SessionId, frame.LowestPending, item);
+        if (behavior == RequestBehavior.ApplyAndDisconnect)
         {
             call.GetHttpContext().Abort();
         }
 
-        OnItemReceived(item);
+        OnRequestReceived(item);
         return ReplyOverride(item)
             ?? behavior switch
             {
-                ItemBehavior.Apply => reply,
-                ItemBehavior.ReplyUnavailable => FakeCluster.CreateErrorReply(
+                RequestBehavior.Apply => reply,
+                RequestBehavior.ReplyUnavailable => FakeCluster.CreateErrorReply(
                     item,
                     StatusCode.Unavailable,
                     "unavailable"
                 ),
-                ItemBehavior.ApplyAndReplyOutcomeUnknown => FakeCluster.CreateErrorReply(
+                RequestBehavior.ApplyAndReplyOutcomeUnknown => FakeCluster.CreateErrorReply(
                     item,
                     StatusCode.DeadlineExceeded,
                     "outcome-unknown"
@@ -276,7 +276,7 @@ internal sealed class FakeMember : IAsyncDisposable
     private sealed class FakeClusterService(FakeMember member) : Cluster.ClusterBase
     {
         public override Task<DescribeReply> Describe(DescribeRequest request, ServerCallContext context) =>
-            member.HandleCallAsync(context, member.Describe);
+            member.HandleCallAsync(context, member.CreateDescribeReply);
     }
 
     private sealed class FakeSequencesService(FakeMember member) : Sequences.SequencesBase
@@ -325,7 +325,7 @@ internal sealed class FakeMember : IAsyncDisposable
             IAsyncStreamReader<NextFrame> requestStream,
             IServerStreamWriter<NextReplyFrame> responseStream,
             ServerCallContext context
-        ) => member.NextStreamAsync(requestStream, responseStream, context);
+        ) => member.HandleNextIdStreamAsync(requestStream, responseStream, context);
 
         private static RpcException CreateNotFoundException() =>
             FakeCluster.CreateRpcException(StatusCode.NotFound, "sequence-not-found");

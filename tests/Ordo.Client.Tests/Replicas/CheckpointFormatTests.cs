@@ -241,15 +241,17 @@ public sealed class CheckpointFormatTests
     {
         var json = new ReplicaOptions().JsonOptions;
         var failure = Assert.Throws<ArgumentException>(() =>
-            CommandDispatcher<NoOpState<GetOnlyState>>.Create().Serialize(new GetOnlyState { Items = { 1 } }, json)
+            CommandDispatcher<NoOpState<GetOnlyState>>
+                .Create()
+                .SerializeCommand(new GetOnlyState { Items = { 1 } }, json)
         );
         Assert.Contains("GetOnlyState.Items", failure.Message, StringComparison.Ordinal);
         Assert.Throws<ArgumentException>(() =>
-            CommandDispatcher<NoOpState<BaseState>>.Create().Serialize<BaseState>(new DerivedState(), json)
+            CommandDispatcher<NoOpState<BaseState>>.Create().SerializeCommand<BaseState>(new DerivedState(), json)
         );
 
         var order = new Order([1, 2], ("a", 1), 5, new byte[] { 1, 2, 3 }.AsMemory(1)) { Note = "local" };
-        Assert.NotEmpty(CommandDispatcher<NoOpState<Order>>.Create().Serialize(order, json));
+        Assert.NotEmpty(CommandDispatcher<NoOpState<Order>>.Create().SerializeCommand(order, json));
     }
 
     private static T RoundTrip<T>(T state)

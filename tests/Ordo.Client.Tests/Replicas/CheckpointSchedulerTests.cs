@@ -16,11 +16,11 @@ public sealed class CheckpointSchedulerTests
         var message = new TopicMessage(Offset: 1, Data: default, ContentType: "", Timestamp: default, TopicId: 1);
 
         ((FakeTopic)topic).SaveResult = Task.FromException(new OrdoRejectedException(reason, "Rejected."));
-        await scheduler.SaveAsync(message, () => [], cancellation);
+        await scheduler.SaveCheckpointAsync(message, () => [], cancellation);
         Assert.Equal(isFailure, scheduler.LastFailure is not null);
 
         ((FakeTopic)topic).SaveResult = Task.CompletedTask;
-        await scheduler.SaveAsync(message, () => [], cancellation);
+        await scheduler.SaveCheckpointAsync(message, () => [], cancellation);
         Assert.Null(scheduler.LastFailure);
     }
 

@@ -141,8 +141,8 @@ public sealed class ClientDisposalTests
         {
             client = provider.GetRequiredService<IOrdoClient>();
             Assert.Equal(1, await client.GetSequence("orders").NextAsync());
-            member.BehaviorSelector = _ => ItemBehavior.Drop;
-            member.OnItemReceived = _ => received.TrySetResult();
+            member.BehaviorSelector = _ => RequestBehavior.Drop;
+            member.OnRequestReceived = _ => received.TrySetResult();
             call = client.GetSequence("orders").NextAsync().AsTask();
             await received.Task;
         }

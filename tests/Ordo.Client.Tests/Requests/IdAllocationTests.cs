@@ -28,7 +28,7 @@ public sealed class IdAllocationTests
         var ids = await Task.WhenAll(Enumerable.Range(0, 500).Select(_ => orders.NextAsync().AsTask()).ToList());
         Assert.Equal(Enumerable.Range(1, 500).Select(id => (long)id), ids.Order());
         Assert.Equal(1, harness.Members.Sum(member => member.TotalConnectionCount));
-        Assert.True(harness.Members.Sum(member => member.FrameItemCounts.Count) < 500);
+        Assert.True(harness.Members.Sum(member => member.RequestCountsPerFrame.Count) < 500);
     }
 
     [Fact]
@@ -39,18 +39,18 @@ public sealed class IdAllocationTests
         var receivedCount = 0;
         var allReceived = new TaskCompletionSource();
         var orders = harness.Client.GetSequence("orders");
-        member.OnItemReceived = item =>
+        member.OnRequestReceived = item =>
         {
             if (Interlocked.Increment(ref receivedCount) == 3000)
             {
                 allReceived.SetResult();
             }
         };
-        member.BehaviorSelector = _ => ItemBehavior.ApplyWithoutReply;
+        member.BehaviorSelector = _ => RequestBehavior.ApplyWithoutReply;
         var calls = Enumerable.Range(0, 3000).Select(_ => orders.NextAsync().AsTask()).ToList();
         await allReceived.Task; // Nothing makes the client send anything twice.
         Assert.Equal(3, harness.Cluster.OpenSessionCount);
-        member.BehaviorSelector = _ => ItemBehavior.Apply;
+        member.BehaviorSelector = _ => RequestBehavior.Apply;
         member.AbortConnections();
         Assert.Equal(Enumerable.Range(1, 3000).Select(id => (long)id), (await Task.WhenAll(calls)).Order());
         Assert.Equal(3000, harness.Cluster.GetIssuedCount("orders"));
@@ -65,8 +65,8 @@ public sealed class IdAllocationTests
         await orders.CreateAsync(start: 5);
         Assert.Equal(2, harness.Cluster.OpenSessionCount);
         var received = new TaskCompletionSource();
-        harness.Members[0].BehaviorSelector = _ => ItemBehavior.Drop;
-        harness.Members[0].OnItemReceived = _ => received.TrySetResult();
+        harness.Members[0].BehaviorSelector = _ => RequestBehavior.Drop;
+        harness.Members[0].OnRequestReceived = _ => received.TrySetResult();
         var call = orders.NextAsync().AsTask();
         await received.Task;
         await harness.Client.DisposeAsync();

@@ -8,12 +8,12 @@ namespace Ordo.Client.Tests.Requests;
 public sealed class MemberFailureTests
 {
     [Theory]
-    [InlineData(ItemBehavior.ApplyAndDisconnect)]
-    [InlineData(ItemBehavior.ApplyAndReplyOutcomeUnknown)]
-    [InlineData(ItemBehavior.ApplyWithoutReply)]
-    [InlineData(ItemBehavior.ReplyUnavailable)]
-    [InlineData(ItemBehavior.Drop)]
-    internal async Task Unresolved_requests_are_retried_and_applied_once(ItemBehavior behavior)
+    [InlineData(RequestBehavior.ApplyAndDisconnect)]
+    [InlineData(RequestBehavior.ApplyAndReplyOutcomeUnknown)]
+    [InlineData(RequestBehavior.ApplyWithoutReply)]
+    [InlineData(RequestBehavior.ReplyUnavailable)]
+    [InlineData(RequestBehavior.Drop)]
+    internal async Task Unresolved_requests_are_retried_and_applied_once(RequestBehavior behavior)
     {
         await using var harness = await ClientHarness.StartAsync(members: 2, options =>
             options.StallTimeout = ClientHarness.ShortStallTimeout
@@ -22,7 +22,7 @@ public sealed class MemberFailureTests
         foreach (var member in harness.Members)
         {
             member.BehaviorSelector = item =>
-                item.Number % 7 == 3 && Interlocked.Increment(ref failures) <= 10 ? behavior : ItemBehavior.Apply;
+                item.Number % 7 == 3 && Interlocked.Increment(ref failures) <= 10 ? behavior : RequestBehavior.Apply;
         }
 
         var orders = harness.Client.GetSequence("orders");
@@ -59,7 +59,7 @@ public sealed class MemberFailureTests
     public async Task Sent_request_that_times_out_has_an_unknown_outcome()
     {
         await using var harness = await ClientHarness.StartAsync();
-        harness.Members[0].BehaviorSelector = _ => ItemBehavior.ApplyWithoutReply;
+        harness.Members[0].BehaviorSelector = _ => RequestBehavior.ApplyWithoutReply;
         var call = harness.Client.GetSequence("orders").NextAsync().AsTask();
         await Wait.UntilAsync(() => harness.Cluster.GetIssuedCount("orders") == 1);
         harness.Clock.Advance(ClientHarness.LongTimeout);
@@ -77,7 +77,7 @@ public sealed class MemberFailureTests
             random,
             clock
         );
-        member.BehaviorSelector = _ => ItemBehavior.ReplyUnavailable;
+        member.BehaviorSelector = _ => RequestBehavior.ReplyUnavailable;
 
         // The client draws its backoff after a rejection, so no attempt is in flight when the deadline passes.
         random.OnNextDouble = () =>
@@ -94,7 +94,8 @@ public sealed class MemberFailureTests
         var rejections = 0;
         foreach (var member in harness.Members)
         {
-            member.BehaviorSelector = item => IsPublishItem(item) ? ItemBehavior.ReplyUnavailable : ItemBehavior.Apply;
+            member.BehaviorSelector = item =>
+                IsPublishItem(item) ? RequestBehavior.ReplyUnavailable : RequestBehavior.Apply;
             member.ReplyOverride = item =>
                 IsPublishItem(item) && Interlocked.Increment(ref rejections) <= 3
                     ? FakeCluster.CreateErrorReply(item, StatusCode.InvalidArgument, "invalid")
@@ -139,13 +140,13 @@ public sealed class MemberFailureTests
         Assert.Equal(1, await orders.NextAsync());
         foreach (var member in harness.Members)
         {
-            member.BehaviorSelector = _ => ItemBehavior.ApplyAndDisconnect;
-            member.OnItemReceived = _ =>
+            member.BehaviorSelector = _ => RequestBehavior.ApplyAndDisconnect;
+            member.OnRequestReceived = _ =>
             {
                 harness.Cluster.EndAllSessions();
                 foreach (var clusterMember in harness.Members)
                 {
-                    clusterMember.BehaviorSelector = _ => ItemBehavior.Apply;
+                    clusterMember.BehaviorSelector = _ => RequestBehavior.Apply;
                 }
             };
         }
@@ -189,7 +190,7 @@ public sealed class MemberFailureTests
         var member = harness.Members.Single(candidate => candidate.OpenStreamCount == 1);
         member.CallErrorSelector = method =>
             method == "Describe" ? null : FakeCluster.CreateRpcException(StatusCode.Unavailable, "unavailable");
-        member.BehaviorSelector = _ => ItemBehavior.ReplyUnavailable;
+        member.BehaviorSelector = _ => RequestBehavior.ReplyUnavailable;
         Assert.Equal(1, (await orders.GetAsync())!.LastId);
         Assert.Equal(2, await orders.NextAsync());
         await orders.RemoveAsync();
@@ -202,7 +203,7 @@ public sealed class MemberFailureTests
         var orders = harness.Client.GetSequence("orders");
         Assert.Equal(1, await orders.NextAsync());
         harness.Members.Single(candidate => candidate.OpenStreamCount == 1).BehaviorSelector = _ =>
-            ItemBehavior.ReplyUnavailable;
+            RequestBehavior.ReplyUnavailable;
         Assert.Equal(2, await orders.NextAsync());
     }
 

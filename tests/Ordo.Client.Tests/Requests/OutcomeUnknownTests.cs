@@ -19,9 +19,9 @@ public sealed class OutcomeUnknownTests
         member.BehaviorSelector = _ =>
             Interlocked.Increment(ref attempts) switch
             {
-                1 => ItemBehavior.ApplyAndDisconnect,
-                2 => ItemBehavior.Drop,
-                _ => ItemBehavior.Apply,
+                1 => RequestBehavior.ApplyAndDisconnect,
+                2 => RequestBehavior.Drop,
+                _ => RequestBehavior.Apply,
             };
         member.ReplyOverride = item =>
             Volatile.Read(ref attempts) == 2
@@ -35,7 +35,7 @@ public sealed class OutcomeUnknownTests
     public async Task Quota_error_on_the_first_attempt_is_a_rejection()
     {
         await using var harness = await ClientHarness.StartAsync();
-        harness.Members[0].BehaviorSelector = _ => ItemBehavior.Drop;
+        harness.Members[0].BehaviorSelector = _ => RequestBehavior.Drop;
         harness.Members[0].ReplyOverride = item =>
             FakeCluster.CreateErrorReply(item, StatusCode.ResourceExhausted, "key-quota-exceeded");
         var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>

@@ -17,13 +17,13 @@ public sealed class RequestLoopTests
         var client = ClientHarness.CreateClient(ClientHarness.CreateOptions(members: member), random);
         var orders = client.GetSequence("orders");
         Assert.Equal(1, await orders.NextAsync());
-        member.BehaviorSelector = _ => ItemBehavior.ReplyUnavailable;
+        member.BehaviorSelector = _ => RequestBehavior.ReplyUnavailable;
         random.OnNextDouble = () => throw new InvalidTimeZoneException("A fault of the test.");
         var call = orders.NextAsync().AsTask();
         var failure = await Assert.ThrowsAnyAsync<OrdoException>(() => call);
         Assert.IsType<InvalidTimeZoneException>(failure.InnerException);
         random.OnNextDouble = () => { };
-        member.BehaviorSelector = _ => ItemBehavior.Apply;
+        member.BehaviorSelector = _ => RequestBehavior.Apply;
         Assert.Equal(2, await orders.NextAsync());
         await client.DisposeAsync();
         Assert.Equal(2, member.Cluster.GetIssuedCount("orders"));
@@ -35,7 +35,7 @@ public sealed class RequestLoopTests
         var random = new ThreadSafeRandom(1);
         await using var member = await FakeMember.StartAsync(new FakeCluster());
         await using var client = ClientHarness.CreateClient(ClientHarness.CreateOptions(members: member), random);
-        member.BehaviorSelector = item => item.Number == 2 ? ItemBehavior.ReplyUnavailable : ItemBehavior.Apply;
+        member.BehaviorSelector = item => item.Number == 2 ? RequestBehavior.ReplyUnavailable : RequestBehavior.Apply;
         random.OnNextDouble = () => throw new InvalidTimeZoneException("A fault of the test.");
         var orders = client.GetSequence("orders");
         var calls = await SendInOneFrameAsync(member, () => [orders.NextAsync().AsTask(), orders.NextAsync().AsTask()]);
@@ -44,7 +44,7 @@ public sealed class RequestLoopTests
             (await Assert.ThrowsAsync<OrdoUnavailableException>(() => calls[1])).InnerException
         );
         random.OnNextDouble = () => { };
-        member.BehaviorSelector = _ => ItemBehavior.Apply;
+        member.BehaviorSelector = _ => RequestBehavior.Apply;
         Assert.Equal([2, 3], (await Task.WhenAll(orders.NextAsync().AsTask(), orders.NextAsync().AsTask())).Order());
     }
 
@@ -59,7 +59,7 @@ public sealed class RequestLoopTests
             Interlocked.Increment(ref thrown)
         );
         using var cancellationSource = new CancellationTokenSource();
-        member.OnItemReceived = item => // Done by then, and no answer has left.
+        member.OnRequestReceived = item => // Done by then, and no answer has left.
         {
             if (item.Count == AbandonedCount)
             {
@@ -98,8 +98,8 @@ public sealed class RequestLoopTests
         );
         var receivedCount = 0;
         member.BehaviorSelector = _ =>
-            Volatile.Read(ref receivedCount) < RetriedCount ? ItemBehavior.Drop : ItemBehavior.Apply;
-        member.OnItemReceived = _ =>
+            Volatile.Read(ref receivedCount) < RetriedCount ? RequestBehavior.Drop : RequestBehavior.Apply;
+        member.OnRequestReceived = _ =>
         {
             if (Interlocked.Increment(ref receivedCount) == RetriedCount)
             {
@@ -124,7 +124,7 @@ public sealed class RequestLoopTests
         var clock = new AcceleratedClock();
         var now = clock.GetTimestamp();
         var invalidRequest = new PendingRequest(new RequestPool());
-        var call = new ValueTask<long>(invalidRequest, invalidRequest.Version).AsTask();
+        var call = new ValueTask<long>(invalidRequest, invalidRequest.ValueTaskVersion).AsTask();
         invalidRequest.Initialize(
             null!,
             1,
@@ -135,7 +135,7 @@ public sealed class RequestLoopTests
             now + (10 * clock.TimestampFrequency),
             CancellationToken.None
         ); // Nothing can send a name that is not there.
-        harness.Client.Streams.Add(invalidRequest);
+        harness.Client.Streams.SubmitRequest(invalidRequest);
         await Assert.ThrowsAnyAsync<OrdoException>(() => call);
         Assert.Equal(2, await orders.NextAsync());
         Assert.True(harness.Members[0].TotalConnectionCount > 1);
@@ -151,7 +151,7 @@ public sealed class RequestLoopTests
         await using var client = ClientHarness.CreateClient(ClientHarness.CreateOptions(members: member), random);
         var rejections = 0;
         member.BehaviorSelector = _ =>
-            Interlocked.Increment(ref rejections) <= 2 ? ItemBehavior.ReplyUnavailable : ItemBehavior.Apply;
+            Interlocked.Increment(ref rejections) <= 2 ? RequestBehavior.ReplyUnavailable : RequestBehavior.Apply;
         CallerContext.Value = "the first caller";
         var call = client.GetSequence("orders").NextAsync();
         CallerContext.Value = null;
@@ -204,22 +204,22 @@ public sealed class RequestLoopTests
     {
         await using var harness = await ClientHarness.StartAsync();
         var received = new TaskCompletionSource();
-        harness.Members[0].OnItemReceived = _ => received.TrySetResult();
-        harness.Members[0].BehaviorSelector = _ => ItemBehavior.ApplyWithoutReply;
+        harness.Members[0].OnRequestReceived = _ => received.TrySetResult();
+        harness.Members[0].BehaviorSelector = _ => RequestBehavior.ApplyWithoutReply;
         var orders = harness.Client.GetSequence("orders");
 
         // NextAsync is bypassed because it returns an ordinary task while another test listens to the telemetry.
-        var request = harness.Client.EnqueueNext(
+        var request = harness.Client.EnqueueNextIdRequest(
             (RemoteSequence)orders,
             1,
             idempotencyKey: null,
             CancellationToken.None
         );
-        var early = new ValueTask<long>(request, request.Version);
+        var early = new ValueTask<long>(request, request.ValueTaskVersion);
         await received.Task;
         Assert.Throws<InvalidOperationException>(() => early.GetAwaiter().GetResult());
         var other = orders.NextAsync().AsTask();
-        harness.Members[0].BehaviorSelector = _ => ItemBehavior.Apply;
+        harness.Members[0].BehaviorSelector = _ => RequestBehavior.Apply;
         harness.Members[0].AbortConnections();
         Assert.Equal(1, await early);
         Assert.Equal(2, await other);
@@ -232,8 +232,8 @@ public sealed class RequestLoopTests
         member.BeforeCall = _ => connectGate.Task;
         var calls = startCalls();
         connectGate.SetResult();
-        await Wait.UntilAsync(() => member.FrameItemCounts.Count > 0);
-        Assert.Equal(calls.Length, member.FrameItemCounts[0]);
+        await Wait.UntilAsync(() => member.RequestCountsPerFrame.Count > 0);
+        Assert.Equal(calls.Length, member.RequestCountsPerFrame[0]);
         return calls;
     }
 

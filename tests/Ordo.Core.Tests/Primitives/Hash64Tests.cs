@@ -22,11 +22,11 @@ public sealed class Hash64Tests
         const ulong prime2 = 0xE7037ED1A0B428DB;
         byte[] padded = [.. bytes, .. new byte[8 - (bytes.Length % 8)]];
         var words = padded.Chunk(8).Select(word => BitConverter.ToUInt64(word)).ToArray();
-        var hash = words[..^1].Aggregate(seed ^ prime1, (state, word) => Fold(state ^ word, prime2));
-        return Fold(Fold(hash ^ words[^1], prime1) ^ (ulong)bytes.Length, prime2);
+        var hash = words[..^1].Aggregate(seed ^ prime1, (state, word) => MultiplyAndFold(state ^ word, prime2));
+        return MultiplyAndFold(MultiplyAndFold(hash ^ words[^1], prime1) ^ (ulong)bytes.Length, prime2);
     }
 
-    private static ulong Fold(ulong a, ulong b)
+    private static ulong MultiplyAndFold(ulong a, ulong b)
     {
         var product = (UInt128)a * b;
         return (ulong)(product >> 64) ^ (ulong)product;

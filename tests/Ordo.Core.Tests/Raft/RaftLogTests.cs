@@ -71,7 +71,7 @@ public sealed class RaftLogTests
         log.Append(CreateEntry(3, 1));
         TakeUnwrittenIndexes(log);
 
-        log.Reset(new LogIndex(2), new Term(2));
+        log.ResetToSnapshot(new LogIndex(2), new Term(2));
         log.MarkFlushed();
 
         Assert.Equal(new LogIndex(2), log.FlushedIndex);
@@ -144,7 +144,7 @@ public sealed class RaftLogTests
     {
         var log = CreateLog(1, 2);
 
-        Assert.Equal(upToDate, log.IsUpToDate(new LogIndex(lastIndex), new Term(lastTerm)));
+        Assert.Equal(upToDate, log.IsCandidateUpToDate(new LogIndex(lastIndex), new Term(lastTerm)));
     }
 
     [Fact]

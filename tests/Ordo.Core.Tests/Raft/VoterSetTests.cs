@@ -21,7 +21,7 @@ public sealed class VoterSetTests
     [InlineData(new long[] { 9, 2, 5 }, 5)]
     [InlineData(new long[] { 9, 2, 5, 7 }, 5)]
     [InlineData(new long[] { 1, 1, 8, 8, 3 }, 3)]
-    public void Quorum_index_is_the_highest_index_reached_by_a_majority(long[] values, long expected)
+    public void Quorum_index_is_the_highest_index_reached_by_a_quorum(long[] values, long expected)
     {
         var voters = CreateVoters(values.Length);
         var copy = values.ToArray();

@@ -20,7 +20,9 @@ public sealed class BootstrapMachineTests
         Array.ForEach(machines, machine =>
             machine.OnStorageOpened(machine.CreateIdentityForStart(new IncarnationRecord(7, 1)))
         );
-        Assert.Null(machines[1].HandleHandshake(machines[2].BeginHandshake(Members[1], default(IncarnationRecord))));
+        Assert.Null(
+            machines[1].HandleHandshake(machines[2].CreateOutgoingHandshake(Members[1], default(IncarnationRecord)))
+        );
     }
 
     [Fact]
@@ -40,12 +42,12 @@ public sealed class BootstrapMachineTests
         var machines = CreateBootstrappedCluster();
         var wiped = CreateEmptyMachine(new MemberId(wipedId), bootstrap: true);
         var other = machines[wipedId == 1 ? 1 : 0];
-        Assert.NotNull(wiped.HandleHandshake(other.BeginHandshake(new MemberId(wipedId))));
+        Assert.NotNull(wiped.HandleHandshake(other.CreateOutgoingHandshake(new MemberId(wipedId))));
         Assert.Equal(BootstrapState.DataLost, wiped.State);
         Assert.Equal(other.Identity.Configuration!.ClusterId, wiped.DiscoveredClusterId);
         Assert.Contains(
             "not the one",
-            other.HandleHandshake(wiped.BeginHandshake(other.Identity.Member))!.Reason,
+            other.HandleHandshake(wiped.CreateOutgoingHandshake(other.Identity.Member))!.Reason,
             StringComparison.Ordinal
         );
     }
@@ -56,14 +58,14 @@ public sealed class BootstrapMachineTests
         var machines = Members.Select(member => CreateEmptyMachine(member, bootstrap: true)).ToArray();
         Assert.Equal(
             new HandshakeRejection("Member 1 is not part of a formed cluster yet.", IsTransient: true),
-            machines[0].HandleHandshake(machines[1].BeginHandshake(Members[0]))
+            machines[0].HandleHandshake(machines[1].CreateOutgoingHandshake(Members[0]))
         );
         Assert.Equal(
             new HandshakeRejection("Member 3 is not part of a formed cluster yet.", IsTransient: true),
-            machines[0].HandleHandshake(machines[2].BeginHandshake(Members[0]))
+            machines[0].HandleHandshake(machines[2].CreateOutgoingHandshake(Members[0]))
         );
         var restarted = new BootstrapMachine(Members, machines[1].Identity, bootstrap: false, Guid.NewGuid());
-        Assert.True(restarted.HandleHandshake(machines[0].BeginHandshake(Members[1]))!.IsTransient);
+        Assert.True(restarted.HandleHandshake(machines[0].CreateOutgoingHandshake(Members[1]))!.IsTransient);
         Assert.Equal(BootstrapState.Bootstrapped, restarted.State);
     }
 
@@ -72,7 +74,7 @@ public sealed class BootstrapMachineTests
     {
         var localCluster = CreateBootstrappedCluster();
         var otherCluster = CreateBootstrappedCluster();
-        var reason = localCluster[0].HandleHandshake(otherCluster[1].BeginHandshake(Members[0]))!.Reason;
+        var reason = localCluster[0].HandleHandshake(otherCluster[1].CreateOutgoingHandshake(Members[0]))!.Reason;
         Assert.Contains(localCluster[0].Identity.Configuration!.ClusterId.ToString(), reason, StringComparison.Ordinal);
         Assert.Contains(otherCluster[0].Identity.Configuration!.ClusterId.ToString(), reason, StringComparison.Ordinal);
     }
@@ -81,7 +83,7 @@ public sealed class BootstrapMachineTests
     public void Rejects_a_misaddressed_handshake_or_an_unknown_sender()
     {
         var machines = CreateBootstrappedCluster();
-        Assert.NotNull(machines[0].HandleHandshake(machines[1].BeginHandshake(Members[2])));
+        Assert.NotNull(machines[0].HandleHandshake(machines[1].CreateOutgoingHandshake(Members[2])));
         Assert.NotNull(
             machines[0].HandleHandshake(new Handshake(new MemberId(9), Members[0], Guid.NewGuid(), Configuration: null))
         );
@@ -124,10 +126,10 @@ public sealed class BootstrapMachineTests
         );
         Assert.Contains(
             "ordo cluster add",
-            existing.HandleHandshake(newMember.BeginHandshake(Members[0]))!.Reason,
+            existing.HandleHandshake(newMember.CreateOutgoingHandshake(Members[0]))!.Reason,
             StringComparison.Ordinal
         );
-        newMember.HandleHandshake(existing.BeginHandshake(newMember.Identity.Member));
+        newMember.HandleHandshake(existing.CreateOutgoingHandshake(newMember.Identity.Member));
         Assert.Equal(
             (BootstrapState.NotBootstrapped, existing.Identity.Configuration!.ClusterId),
             (newMember.State, newMember.DiscoveredClusterId)
@@ -138,7 +140,7 @@ public sealed class BootstrapMachineTests
                 new MemberEntry(newMember.Identity.Member, newMember.Identity.DirectoryId, IsVoter: false)
             )
         );
-        newMember.HandleHandshake(existing.BeginHandshake(newMember.Identity.Member));
+        newMember.HandleHandshake(existing.CreateOutgoingHandshake(newMember.Identity.Member));
         Assert.Equal(BootstrapState.Bootstrapped, newMember.State);
     }
 
@@ -157,7 +159,7 @@ public sealed class BootstrapMachineTests
         );
         machines[0].UpdateConfiguration(pendingConfiguration);
         var joining = CreateEmptyMachine(Members[1], bootstrap: false);
-        Assert.True(machines[0].HandleHandshake(joining.BeginHandshake(Members[0]))!.ShouldNotifyLeader);
+        Assert.True(machines[0].HandleHandshake(joining.CreateOutgoingHandshake(Members[0]))!.ShouldNotifyLeader);
 
         machines[0]
             .UpdateConfiguration(
@@ -165,7 +167,7 @@ public sealed class BootstrapMachineTests
             );
         foreach (var staleMember in new[] { machines[1], machines[2] })
         {
-            staleMember.HandleHandshake(machines[0].BeginHandshake(staleMember.Identity.Member));
+            staleMember.HandleHandshake(machines[0].CreateOutgoingHandshake(staleMember.Identity.Member));
         }
 
         Assert.Equal((BootstrapState.Removed, BootstrapState.Bootstrapped), (machines[1].State, machines[2].State)); // The lost directory was found again: too late.
@@ -175,7 +177,7 @@ public sealed class BootstrapMachineTests
         );
         Assert.Contains(
             "not the one",
-            machines[2].HandleHandshake(machines[1].BeginHandshake(Members[2]))!.Reason,
+            machines[2].HandleHandshake(machines[1].CreateOutgoingHandshake(Members[2]))!.Reason,
             StringComparison.Ordinal
         );
     }
@@ -189,13 +191,15 @@ public sealed class BootstrapMachineTests
         );
         var corrupt = machines[1];
         Assert.True(corrupt.TryRequestReplacement());
-        Assert.True(corrupt.BeginHandshake(Members[0]).IsCorrupt);
+        Assert.True(corrupt.CreateOutgoingHandshake(Members[0]).IsCorrupt);
         Assert.True(
             machines[0]
-                .HandleHandshake(corrupt.BeginHandshake(Members[0], default(IncarnationRecord)))!
+                .HandleHandshake(corrupt.CreateOutgoingHandshake(Members[0], default(IncarnationRecord)))!
                 .ShouldNotifyLeader
         );
-        Assert.NotNull(corrupt.HandleHandshake(machines[0].BeginHandshake(Members[1], default(IncarnationRecord))));
+        Assert.NotNull(
+            corrupt.HandleHandshake(machines[0].CreateOutgoingHandshake(Members[1], default(IncarnationRecord)))
+        );
         Assert.Equal(BootstrapState.Corrupt, corrupt.State);
 
         var configuration = machines[0].Identity.Configuration!;
@@ -239,24 +243,28 @@ public sealed class BootstrapMachineTests
         var machines = Members
             .Select(member =>
                 StartMachine(
-                    BootstrapMachine.CreateNamedIdentity("one", Members, member),
+                    BootstrapMachine.CreateNamedClusterIdentity("one", Members, member),
                     new IncarnationRecord(Incarnation: 7, RecordNumber: 1)
                 )
             )
             .ToArray();
-        Assert.Null(machines[0].HandleHandshake(machines[1].BeginHandshake(Members[0], default(IncarnationRecord))));
-        Assert.Null(machines[2].HandleHandshake(machines[0].BeginHandshake(Members[2], default(IncarnationRecord))));
+        Assert.Null(
+            machines[0].HandleHandshake(machines[1].CreateOutgoingHandshake(Members[0], default(IncarnationRecord)))
+        );
+        Assert.Null(
+            machines[2].HandleHandshake(machines[0].CreateOutgoingHandshake(Members[2], default(IncarnationRecord)))
+        );
 
-        Assert.True(machines[2].Identity.Configuration!.IsNamed);
-        Assert.False(CreateBootstrappedCluster()[0].Identity.Configuration!.IsNamed);
+        Assert.True(machines[2].Identity.Configuration!.HasClusterName);
+        Assert.False(CreateBootstrappedCluster()[0].Identity.Configuration!.HasClusterName);
 
         var other = StartMachine(
-            BootstrapMachine.CreateNamedIdentity("two", Members, Members[1]),
+            BootstrapMachine.CreateNamedClusterIdentity("two", Members, Members[1]),
             new IncarnationRecord(Incarnation: 7, RecordNumber: 1)
         );
         Assert.Contains(
             "belongs to cluster",
-            machines[0].HandleHandshake(other.BeginHandshake(Members[0], default(IncarnationRecord)))!.Reason,
+            machines[0].HandleHandshake(other.CreateOutgoingHandshake(Members[0], default(IncarnationRecord)))!.Reason,
             StringComparison.Ordinal
         );
     }
@@ -265,7 +273,7 @@ public sealed class BootstrapMachineTests
     public void Wiped_member_of_a_named_cluster_is_detected_by_missing_incarnations()
     {
         var wiped = StartMachine(
-            BootstrapMachine.CreateNamedIdentity("one", Members, Members[0]),
+            BootstrapMachine.CreateNamedClusterIdentity("one", Members, Members[0]),
             new IncarnationRecord(Incarnation: 9, RecordNumber: 1)
         );
         Assert.NotNull(ReceiveLastSeenIncarnation(wiped, new IncarnationRecord(7, 1)));
@@ -286,7 +294,7 @@ public sealed class BootstrapMachineTests
         before.OnStorageOpened(before.CreateIdentityForStart(new IncarnationRecord(Incarnation: 7, RecordNumber: 1)));
         var copy = before.Identity;
         var original = StartMachine(copy, new IncarnationRecord(Incarnation: 8, RecordNumber: 5));
-        original.FlushedRecord = 20;
+        original.FlushedRecordNumber = 20;
         Assert.Null(ReceiveLastSeenIncarnation(original, new IncarnationRecord(7, 4)));
         Assert.Null(ReceiveLastSeenIncarnation(original, new IncarnationRecord(8, 20)));
         Assert.Null(ReceiveLastSeenIncarnation(original, default));
@@ -325,7 +333,7 @@ public sealed class BootstrapMachineTests
         Assert.Equal(BootstrapState.RolledBack, restarted.State);
         Assert.Contains(
             "older copy",
-            machines[1].HandleHandshake(restarted.BeginHandshake(Members[1]))!.Reason,
+            machines[1].HandleHandshake(restarted.CreateOutgoingHandshake(Members[1]))!.Reason,
             StringComparison.Ordinal
         );
     }
@@ -335,11 +343,15 @@ public sealed class BootstrapMachineTests
     {
         var machines = CreateBootstrappedCluster();
         Assert.True(
-            machines[0].HandleHandshake(machines[1].BeginHandshake(Members[0], default(IncarnationRecord)))!.IsTransient
+            machines[0]
+                .HandleHandshake(machines[1].CreateOutgoingHandshake(Members[0], default(IncarnationRecord)))!
+                .IsTransient
         );
         machines[0].OnStorageOpened(machines[0].CreateIdentityForStart(new IncarnationRecord(7, 1)));
-        Assert.True(machines[0].HandleHandshake(machines[1].BeginHandshake(Members[0]))!.IsTransient);
-        Assert.Null(machines[0].HandleHandshake(machines[1].BeginHandshake(Members[0], default(IncarnationRecord))));
+        Assert.True(machines[0].HandleHandshake(machines[1].CreateOutgoingHandshake(Members[0]))!.IsTransient);
+        Assert.Null(
+            machines[0].HandleHandshake(machines[1].CreateOutgoingHandshake(Members[0], default(IncarnationRecord)))
+        );
     }
 
     private static BootstrapState GetStateAfterHandshake(
@@ -389,8 +401,8 @@ public sealed class BootstrapMachineTests
 
     private static void ExchangeHandshakes(BootstrapMachine first, BootstrapMachine second)
     {
-        var handshake = first.BeginHandshake(second.Identity.Member);
-        first.HandleHandshake(second.BeginHandshake(first.Identity.Member));
+        var handshake = first.CreateOutgoingHandshake(second.Identity.Member);
+        first.HandleHandshake(second.CreateOutgoingHandshake(first.Identity.Member));
         second.HandleHandshake(handshake);
     }
 }

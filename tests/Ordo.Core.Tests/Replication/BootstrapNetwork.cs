@@ -29,7 +29,7 @@ internal sealed class BootstrapNetwork
         [.. numbers.Select(number => new MemberId(number))];
 
     /// <summary>Starts a machine with an empty data directory, in place of whatever ran at its address.</summary>
-    public Host StartEmpty(
+    public Host StartEmptyHost(
         int address,
         IEnumerable<int> configuredMembers,
         string clusterName = "",
@@ -37,17 +37,17 @@ internal sealed class BootstrapNetwork
     )
     {
         var host = new Host(address, ToMemberIds(configuredMembers), clusterName, bootstrap);
-        return Start(host, new DirectoryIdentity(new MemberId(address), Guid.NewGuid(), Configuration: null));
+        return StartHost(host, new DirectoryIdentity(new MemberId(address), Guid.NewGuid(), Configuration: null));
     }
 
     /// <summary>Starts a machine from the stored form of a data directory.</summary>
-    public Host Start(Host host, DirectoryIdentity identity)
+    public Host StartHost(Host host, DirectoryIdentity identity)
     {
         var stored = new ByteWriter();
         ClusterConfigurationCodec.Write(stored, identity);
         host.BootstrapMachine = new BootstrapMachine(
             host.ConfiguredMembers,
-            ClusterConfigurationCodec.TryRead(stored.WrittenSpan)!,
+            ClusterConfigurationCodec.TryReadDirectoryIdentity(stored.WrittenSpan)!,
             host.IsBootstrapEnabled,
             Guid.NewGuid(),
             IsSecure,
@@ -59,9 +59,9 @@ internal sealed class BootstrapNetwork
         return host;
     }
 
-    public Host Restart(Host host) => Start(host, host.BootstrapMachine.Identity);
+    public Host RestartHost(Host host) => StartHost(host, host.BootstrapMachine.Identity);
 
-    public Host Stop(int address)
+    public Host StopHost(int address)
     {
         _runningHosts.Remove(address, out var host);
         return host!;
@@ -71,12 +71,12 @@ internal sealed class BootstrapNetwork
     public ClusterConfiguration GrowCluster(int initialSize, int finalSize, string clusterName = "")
     {
         var initialAddresses = Enumerable.Range(1, initialSize).ToList();
-        initialAddresses.ForEach(address => StartEmpty(address, initialAddresses, clusterName));
-        Settle();
+        initialAddresses.ForEach(address => StartEmptyHost(address, initialAddresses, clusterName));
+        RunHandshakeRounds();
         var configuration = this[1].BootstrapMachine.Identity.Configuration!;
         for (var address = initialSize + 1; address <= finalSize; address++)
         {
-            var directoryId = StartEmpty(
+            var directoryId = StartEmptyHost(
                 address,
                 Enumerable.Range(1, finalSize),
                 clusterName
@@ -85,7 +85,7 @@ internal sealed class BootstrapNetwork
                 new MemberEntry(new MemberId(address, (int)configuration.Version + 1), directoryId)
             );
             this[1].BootstrapMachine.UpdateConfiguration(configuration);
-            Settle();
+            RunHandshakeRounds();
         }
 
         Assert.All(RunningHosts, host => Assert.Equal(configuration, host.BootstrapMachine.Identity.Configuration));
@@ -94,7 +94,7 @@ internal sealed class BootstrapNetwork
     }
 
     /// <summary>Lets all machines dial, ends their discovery periods, and runs several more rounds.</summary>
-    public void Settle()
+    public void RunHandshakeRounds()
     {
         DialAll();
         foreach (var host in RunningHosts)
@@ -171,7 +171,7 @@ internal sealed class BootstrapNetwork
     public Handshake CreateHandshake(Host host, MemberId peer)
     {
         UpdateStatus(host);
-        return host.BootstrapMachine.BeginHandshake(
+        return host.BootstrapMachine.CreateOutgoingHandshake(
             peer,
             host.IsLogOpen ? host.Metadata.GetPeerIncarnation(peer) : null
         ) with
@@ -194,7 +194,7 @@ internal sealed class BootstrapNetwork
     }
 
     /// <summary>Whether the machine is part of a quorum, and so issues numbers.</summary>
-    public bool IsServing(Host host)
+    public bool IsHostInQuorum(Host host)
     {
         if (host.State != BootstrapState.Bootstrapped)
         {
@@ -208,13 +208,13 @@ internal sealed class BootstrapNetwork
             && CanReach(host, other)
             && other.BootstrapMachine.Identity.Configuration!.ClusterId == configuration.ClusterId
             && configuration.FindByDirectoryId(other.BootstrapMachine.Identity.DirectoryId) is { IsVoter: true }
-            && !IsRolledBack(host, other)
-            && !IsRolledBack(other, host)
+            && !IsHostRolledBack(host, other)
+            && !IsHostRolledBack(other, host)
         );
         return 2 * reachableVoters > configuration.Membership.Voters.Count;
     }
 
-    private static bool IsRolledBack(Host host, Host peer) =>
+    private static bool IsHostRolledBack(Host host, Host peer) =>
         peer.Metadata.GetPeerIncarnation(new MemberId(host.Address)) is { RecordNumber: > 0 } lastSeen
         && !host.BootstrapMachine.Identity.Incarnations.Contains(lastSeen);
 
@@ -223,10 +223,15 @@ internal sealed class BootstrapNetwork
 
     private void UpdateStatus(Host host)
     {
-        var hasLeader = IsServing(host);
+        var hasLeader = IsHostInQuorum(host);
         host.HasLogEntries |= hasLeader;
         var metadata = host.IsLogOpen ? host.Metadata : null;
-        host.BootstrapMachine.Status = new LocalStatus(UnixMs, hasLeader, metadata, IsLogEmpty: !host.HasLogEntries);
+        host.BootstrapMachine.LocalStatus = new LocalStatus(
+            UnixMs,
+            hasLeader,
+            metadata,
+            IsLogEmpty: !host.HasLogEntries
+        );
     }
 
     private void OpenLog(Host host)
@@ -236,7 +241,7 @@ internal sealed class BootstrapNetwork
             UnixMs++;
             UpdateStatus(host);
             var identity = host.BootstrapMachine.Identity;
-            var incarnation = IncarnationRecord.GetBaseIncarnation(identity.Id) + (ulong)UnixMs;
+            var incarnation = IncarnationRecord.GetBaseIncarnation(identity.MemberIdWithGeneration) + (ulong)UnixMs;
             var record = new IncarnationRecord(incarnation, RecordNumber: (ulong)identity.Incarnations.Count + 1);
             host.BootstrapMachine.OnStorageOpened(host.BootstrapMachine.CreateIdentityForStart(record));
         }
@@ -258,7 +263,7 @@ internal sealed class BootstrapNetwork
         public MemberMetadata Metadata { get; set; } = MemberMetadata.Empty;
         public bool HasLogEntries { get; set; }
         public BootstrapState State => BootstrapMachine.State;
-        public bool IsLogOpen => BootstrapMachine.FlushedRecord > 0;
+        public bool IsLogOpen => BootstrapMachine.FlushedRecordNumber > 0;
 
         /// <summary>The members that this machine dials.</summary>
         public List<MemberId> Peers =>

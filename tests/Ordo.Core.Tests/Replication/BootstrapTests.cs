@@ -25,8 +25,8 @@ public sealed class BootstrapTests
 
             var addresses = Enumerable.Range(1, initialSize).ToList();
             var survivors = network.RunningHosts.Skip(initialSize).ToList();
-            var wiped = addresses.ConvertAll(address => network.StartEmpty(address, addresses, clusterName));
-            var hadQuorum = survivors.All(network.IsServing);
+            var wiped = addresses.ConvertAll(address => network.StartEmptyHost(address, addresses, clusterName));
+            var hadQuorum = survivors.All(network.IsHostInQuorum);
             var isPartitioned = random.NextBool(0.6);
             network.IsolatedAddresses.UnionWith(isPartitioned ? addresses : []);
 
@@ -40,19 +40,22 @@ public sealed class BootstrapTests
             }
 
             network.IsolatedAddresses.Clear();
-            network.Settle();
-            Assert.False(wiped.Exists(network.IsServing), $"Seed {seed}: the second cluster still serves.");
+            network.RunHandshakeRounds();
+            Assert.False(wiped.Exists(network.IsHostInQuorum), $"Seed {seed}: the second cluster still serves.");
             Assert.True(
                 survivors.TrueForAll(host =>
-                    host.State == BootstrapState.Bootstrapped && network.IsServing(host) == hadQuorum
+                    host.State == BootstrapState.Bootstrapped && network.IsHostInQuorum(host) == hadQuorum
                 ),
                 $"Seed {seed}: the existing cluster was disturbed."
             );
 
             network.IsolatedAddresses.UnionWith(addresses);
-            wiped.ForEach(host => network.Restart(host));
-            network.Settle();
-            Assert.False(wiped.Exists(network.IsServing), $"Seed {seed}: the second cluster serves after a restart.");
+            wiped.ForEach(host => network.RestartHost(host));
+            network.RunHandshakeRounds();
+            Assert.False(
+                wiped.Exists(network.IsHostInQuorum),
+                $"Seed {seed}: the second cluster serves after a restart."
+            );
         }
     }
 
@@ -62,14 +65,14 @@ public sealed class BootstrapTests
     public void Bootstrap_waits_until_every_member_has_finished_discovery(string clusterName)
     {
         int[] addresses = [1, 2, 3];
-        Array.ForEach(addresses, address => _network.StartEmpty(address, addresses, clusterName));
+        Array.ForEach(addresses, address => _network.StartEmptyHost(address, addresses, clusterName));
         _network.EndDiscovery(_network[1]);
         _network.EndDiscovery(_network[2]);
         _network.DialAll();
         Assert.All(_network.RunningHosts, host => Assert.Equal(BootstrapState.Bootstrapping, host.State));
 
-        _network.Settle();
-        Assert.All(_network.RunningHosts, host => Assert.True(_network.IsServing(host)));
+        _network.RunHandshakeRounds();
+        Assert.All(_network.RunningHosts, host => Assert.True(_network.IsHostInQuorum(host)));
     }
 
     [Theory]
@@ -79,8 +82,8 @@ public sealed class BootstrapTests
     {
         RemoveMembersExcept(_network.GrowCluster(initialSize: 1, finalSize: 5), 3, 4, 5);
         int[] addresses = [1, 2, 3];
-        Array.ForEach(addresses, address => _network.StartEmpty(address, addresses, clusterName));
-        _network.Settle();
+        Array.ForEach(addresses, address => _network.StartEmptyHost(address, addresses, clusterName));
+        _network.RunHandshakeRounds();
         Assert.All(addresses, address => Assert.Null(_network[address].BootstrapMachine.Identity.Configuration));
     }
 
@@ -89,9 +92,9 @@ public sealed class BootstrapTests
     {
         RemoveMembersExcept(_network.GrowCluster(initialSize: 1, finalSize: 5), 3, 4, 5);
         BootstrapInPartition([1, 2, 3]);
-        _network.Settle();
+        _network.RunHandshakeRounds();
         Assert.All(_network.RunningHosts.Take(3), host => Assert.Equal(BootstrapState.DuplicateCluster, host.State));
-        Assert.True(_network.IsServing(_network[4]));
+        Assert.True(_network.IsHostInQuorum(_network[4]));
     }
 
     [Fact]
@@ -99,7 +102,7 @@ public sealed class BootstrapTests
     {
         _network.GrowCluster(initialSize: 3, finalSize: 3);
         var handshake = _network.CreateHandshake(_network[1], new MemberId(2));
-        var empty = _network.StartEmpty(1, [1]);
+        var empty = _network.StartEmptyHost(1, [1]);
         _network.ReceiveHandshake(empty, handshake);
         _network.EndDiscovery(empty);
         Assert.Null(empty.BootstrapMachine.Identity.Configuration);
@@ -109,9 +112,9 @@ public sealed class BootstrapTests
     public void New_members_do_not_bootstrap_when_the_named_cluster_already_exists()
     {
         _network.GrowCluster(initialSize: 1, finalSize: 1, "orders");
-        _network.StartEmpty(2, [1, 2, 3], "orders");
-        _network.StartEmpty(3, [1, 2, 3], "orders");
-        _network.Settle();
+        _network.StartEmptyHost(2, [1, 2, 3], "orders");
+        _network.StartEmptyHost(3, [1, 2, 3], "orders");
+        _network.RunHandshakeRounds();
         Assert.All(_network.RunningHosts.Skip(1), host => Assert.Equal(BootstrapState.NotBootstrapped, host.State));
     }
 
@@ -120,13 +123,13 @@ public sealed class BootstrapTests
     {
         _network.GrowCluster(initialSize: 1, finalSize: 3, "orders");
         _network.IsolatedAddresses.UnionWith([2, 3]);
-        _network.StartEmpty(2, [1, 2, 3], "orders");
-        _network.StartEmpty(3, [1, 2, 3], "orders");
-        _network.Settle();
-        Assert.True(_network.IsServing(_network[2]));
+        _network.StartEmptyHost(2, [1, 2, 3], "orders");
+        _network.StartEmptyHost(3, [1, 2, 3], "orders");
+        _network.RunHandshakeRounds();
+        Assert.True(_network.IsHostInQuorum(_network[2]));
 
         _network.IsolatedAddresses.Clear();
-        _network.Settle();
+        _network.RunHandshakeRounds();
         Assert.Equal(
             [BootstrapState.Bootstrapped, BootstrapState.DuplicateCluster, BootstrapState.DuplicateCluster],
             _network.RunningHosts.Select(host => host.State)
@@ -136,16 +139,16 @@ public sealed class BootstrapTests
     [Fact]
     public void Late_member_joins_a_named_cluster_immediately_but_not_after_data_loss()
     {
-        _network.StartEmpty(1, [1, 2, 3], "orders");
-        _network.StartEmpty(2, [1, 2, 3], "orders");
-        _network.Settle();
-        _network.StartEmpty(3, [1, 2, 3], "orders");
+        _network.StartEmptyHost(1, [1, 2, 3], "orders");
+        _network.StartEmptyHost(2, [1, 2, 3], "orders");
+        _network.RunHandshakeRounds();
+        _network.StartEmptyHost(3, [1, 2, 3], "orders");
         _network.DialAll();
-        Assert.True(_network.IsServing(_network[3]));
+        Assert.True(_network.IsHostInQuorum(_network[3]));
 
         _network.DialAll();
-        _network.StartEmpty(3, [1, 2, 3], "orders");
-        _network.Settle();
+        _network.StartEmptyHost(3, [1, 2, 3], "orders");
+        _network.RunHandshakeRounds();
         Assert.Equal(BootstrapState.DataLost, _network[3].State);
     }
 
@@ -153,38 +156,38 @@ public sealed class BootstrapTests
     public void Empty_directory_does_not_count_toward_the_quorum_of_a_used_named_cluster()
     {
         int[] addresses = [1, 2, 3];
-        _network.StartEmpty(1, addresses, "orders");
-        _network.StartEmpty(2, addresses, "orders");
-        _network.Settle();
+        _network.StartEmptyHost(1, addresses, "orders");
+        _network.StartEmptyHost(2, addresses, "orders");
+        _network.RunHandshakeRounds();
 
         // Member 3 joins through member 1 and gets only the start of the log. It never meets member 2.
-        var outdated = _network.StartEmpty(3, addresses, "orders");
+        var outdated = _network.StartEmptyHost(3, addresses, "orders");
         _network.Dial(outdated, new MemberId(1));
         Assert.Equal(BootstrapState.Bootstrapped, outdated.State);
         outdated.HasLogEntries = true;
 
-        var current = _network.Stop(1);
-        var wiped = _network.StartEmpty(2, addresses, "orders");
-        _network.Settle();
-        Assert.False(_network.IsServing(outdated));
+        var current = _network.StopHost(1);
+        var wiped = _network.StartEmptyHost(2, addresses, "orders");
+        _network.RunHandshakeRounds();
+        Assert.False(_network.IsHostInQuorum(outdated));
         Assert.True(wiped.BootstrapMachine.IsWaitingForLeader);
 
-        _network.Restart(current);
-        _network.Settle();
-        Assert.True(_network.IsServing(outdated));
-        Assert.False(_network.IsServing(wiped));
+        _network.RestartHost(current);
+        _network.RunHandshakeRounds();
+        Assert.True(_network.IsHostInQuorum(outdated));
+        Assert.False(_network.IsHostInQuorum(wiped));
     }
 
     [Fact]
     public void Named_cluster_waits_for_a_reachable_peer_in_an_unknown_state()
     {
         _network.GrowCluster(initialSize: 3, finalSize: 3, "orders");
-        var recoveringHandshake = _network.CreateHandshake(_network.Stop(3), new MemberId(1)) with
+        var recoveringHandshake = _network.CreateHandshake(_network.StopHost(3), new MemberId(1)) with
         {
             LastSeenIncarnation = null,
         };
-        var first = _network.StartEmpty(1, [1, 2, 3], "orders");
-        var second = _network.StartEmpty(2, [1, 2, 3], "orders");
+        var first = _network.StartEmptyHost(1, [1, 2, 3], "orders");
+        var second = _network.StartEmptyHost(2, [1, 2, 3], "orders");
         _network.EndDiscovery(first);
         _network.EndDiscovery(second);
         _network.Dial(second, new MemberId(1));
@@ -203,12 +206,12 @@ public sealed class BootstrapTests
     {
         _network.GrowCluster(initialSize: 3, finalSize: 3, "orders");
         BootstrapInPartition([1, 2], configured: [1, 2, 3], "orders");
-        _network.Settle();
+        _network.RunHandshakeRounds();
         Assert.All(_network.RunningHosts.Take(2), host => Assert.Equal(BootstrapState.DuplicateCluster, host.State));
 
-        _network.StartEmpty(1, [1, 2, 3], "orders");
-        _network.StartEmpty(2, [1, 2, 3], "orders");
-        _network.Settle();
+        _network.StartEmptyHost(1, [1, 2, 3], "orders");
+        _network.StartEmptyHost(2, [1, 2, 3], "orders");
+        _network.RunHandshakeRounds();
         Assert.All(_network.RunningHosts.Take(2), host => Assert.Equal(BootstrapState.DataLost, host.State));
     }
 
@@ -220,15 +223,15 @@ public sealed class BootstrapTests
     {
         var addresses = Enumerable.Range(1, size).ToArray();
         var (remaining, others) = (addresses[..(size / 2)], addresses[(size / 2)..]);
-        Array.ForEach([.. remaining, others[0]], address => _network.StartEmpty(address, addresses, "orders"));
-        _network.Settle();
-        Assert.True(_network.IsServing(_network[1]));
+        Array.ForEach([.. remaining, others[0]], address => _network.StartEmptyHost(address, addresses, "orders"));
+        _network.RunHandshakeRounds();
+        Assert.True(_network.IsHostInQuorum(_network[1]));
         BootstrapInPartition(others, addresses, "orders");
 
         var (older, newer) = (_network[1], _network[size]);
         Assert.NotNull(_network.ReceiveHandshake(older, _network.CreateHandshake(newer, new MemberId(1))));
         Assert.NotNull(_network.ReceiveHandshake(newer, _network.CreateHandshake(older, new MemberId(size))));
-        _network.Settle();
+        _network.RunHandshakeRounds();
         Assert.All(remaining, address => Assert.Equal(BootstrapState.Bootstrapped, _network[address].State));
         Assert.All(others, address => Assert.Equal(BootstrapState.DuplicateCluster, _network[address].State));
     }
@@ -237,31 +240,33 @@ public sealed class BootstrapTests
     public void Named_cluster_that_no_peer_joined_does_not_stop_the_serving_cluster()
     {
         int[] addresses = [1, 2, 3];
-        var first = _network.StartEmpty(1, addresses, "orders");
-        _network.EndDiscovery(_network.StartEmpty(2, addresses, "orders"));
+        var first = _network.StartEmptyHost(1, addresses, "orders");
+        _network.EndDiscovery(_network.StartEmptyHost(2, addresses, "orders"));
         _network.DialAll();
         _network.EndDiscovery(first);
         Assert.Equal(BootstrapState.Bootstrapped, first.State);
 
-        _network.Stop(1);
-        _network.StartEmpty(3, addresses, "orders");
-        _network.Settle();
-        _network.Restart(first);
-        _network.Settle();
-        Assert.All(_network.RunningHosts.Skip(1), host => Assert.True(_network.IsServing(host)));
+        _network.StopHost(1);
+        _network.StartEmptyHost(3, addresses, "orders");
+        _network.RunHandshakeRounds();
+        _network.RestartHost(first);
+        _network.RunHandshakeRounds();
+        Assert.All(_network.RunningHosts.Skip(1), host => Assert.True(_network.IsHostInQuorum(host)));
 
-        _network.StartEmpty(1, addresses, "orders");
-        _network.Settle();
-        Assert.True(_network.IsServing(_network[1]));
+        _network.StartEmptyHost(1, addresses, "orders");
+        _network.RunHandshakeRounds();
+        Assert.True(_network.IsHostInQuorum(_network[1]));
     }
 
     [Fact]
     public void Named_cluster_does_not_wait_for_a_first_member_with_bootstrap_disabled()
     {
         int[] addresses = [1, 2, 3];
-        Array.ForEach(addresses, address => _network.StartEmpty(address, addresses, "orders", bootstrap: address > 1));
-        _network.Settle();
-        Assert.All(_network.RunningHosts.Skip(1), host => Assert.True(_network.IsServing(host)));
+        Array.ForEach(addresses, address =>
+            _network.StartEmptyHost(address, addresses, "orders", bootstrap: address > 1)
+        );
+        _network.RunHandshakeRounds();
+        Assert.All(_network.RunningHosts.Skip(1), host => Assert.True(_network.IsHostInQuorum(host)));
     }
 
     [Fact]
@@ -274,15 +279,15 @@ public sealed class BootstrapTests
             var addresses = Enumerable.Range(1, 2 + random.Next(4)).ToList();
             foreach (var address in addresses.OrderBy(_ => random.NextUInt64()))
             {
-                network.StartEmpty(address, addresses, "orders");
+                network.StartEmptyHost(address, addresses, "orders");
                 for (var steps = random.Next(30); steps > 0; steps--)
                 {
                     RunRandomStep(network, random);
                 }
             }
 
-            network.Settle();
-            Assert.True(network.RunningHosts.All(network.IsServing), $"Seed {seed}: a member does not serve.");
+            network.RunHandshakeRounds();
+            Assert.True(network.RunningHosts.All(network.IsHostInQuorum), $"Seed {seed}: a member does not serve.");
         }
     }
 
@@ -298,7 +303,7 @@ public sealed class BootstrapTests
             var addresses = Enumerable.Range(1, 3 + random.Next(3)).ToList();
             foreach (var address in addresses.OrderBy(_ => random.NextUInt64()))
             {
-                network.EndDiscovery(network.StartEmpty(address, addresses, "orders"));
+                network.EndDiscovery(network.StartEmptyHost(address, addresses, "orders"));
                 for (var steps = random.Next(address == addresses[^1] ? 100 : 30); steps > 0; steps--)
                 {
                     var dialer = network.RunningHosts[random.Next(network.RunningHosts.Count)];
@@ -308,8 +313,8 @@ public sealed class BootstrapTests
                 }
             }
 
-            network.Settle();
-            Assert.True(network.RunningHosts.All(network.IsServing), $"Seed {seed}: a member does not serve.");
+            network.RunHandshakeRounds();
+            Assert.True(network.RunningHosts.All(network.IsHostInQuorum), $"Seed {seed}: a member does not serve.");
         }
     }
 
@@ -322,9 +327,9 @@ public sealed class BootstrapTests
         var pendingConfiguration = configuration.WithMember(
             new MemberEntry(new MemberId(1, Generation: 9), Guid.Empty, IsVoter: false)
         );
-        var empty = _network.StartEmpty(1, Enumerable.Range(1, initialSize), "orders");
+        var empty = _network.StartEmptyHost(1, Enumerable.Range(1, initialSize), "orders");
         _network[2].BootstrapMachine.UpdateConfiguration(pendingConfiguration);
-        _network.Settle();
+        _network.RunHandshakeRounds();
         Assert.Equal(BootstrapState.NotBootstrapped, empty.State);
 
         _network[2]
@@ -336,8 +341,8 @@ public sealed class BootstrapTests
                     }
                 )
             );
-        _network.Settle();
-        Assert.Equal(BootstrapState.Bootstrapped, _network.Restart(empty).State);
+        _network.RunHandshakeRounds();
+        Assert.Equal(BootstrapState.Bootstrapped, _network.RestartHost(empty).State);
         Assert.Equal(_network[2].BootstrapMachine.Identity.Origin, empty.BootstrapMachine.Identity.Origin);
     }
 
@@ -346,8 +351,8 @@ public sealed class BootstrapTests
     {
         _network.GrowCluster(initialSize: 4, finalSize: 4);
         BootstrapInPartition([1, 2, 3]);
-        _network.Settle();
-        Assert.All(_network.RunningHosts.Take(3), host => Assert.True(_network.IsServing(host)));
+        _network.RunHandshakeRounds();
+        Assert.All(_network.RunningHosts.Take(3), host => Assert.True(_network.IsHostInQuorum(host)));
     }
 
     [Theory]
@@ -357,12 +362,12 @@ public sealed class BootstrapTests
     public void Unrelated_cluster_that_only_responds_does_not_stop_a_newer_cluster(string olderName, string newerName)
     {
         _network.GrowCluster(initialSize: 1, finalSize: 1, olderName);
-        var unrelated = _network.Stop(1);
+        var unrelated = _network.StopHost(1);
         _network.GrowCluster(initialSize: 3, finalSize: 3, newerName);
 
-        _network.Restart(unrelated); // It reuses the address of member 1.
-        _network.Settle();
-        Assert.All(_network.RunningHosts, host => Assert.True(_network.IsServing(host)));
+        _network.RestartHost(unrelated); // It reuses the address of member 1.
+        _network.RunHandshakeRounds();
+        Assert.All(_network.RunningHosts, host => Assert.True(_network.IsHostInQuorum(host)));
     }
 
     [Fact]
@@ -371,10 +376,10 @@ public sealed class BootstrapTests
         _network.GrowCluster(initialSize: 5, finalSize: 5);
         var firstClusterHost = _network[4];
         _network.GrowCluster(initialSize: 5, finalSize: 5);
-        _network.Restart(firstClusterHost);
+        _network.RestartHost(firstClusterHost);
         BootstrapInPartition([1, 2, 3]);
-        _network.Settle();
-        Assert.All(_network.RunningHosts.Take(3), host => Assert.True(_network.IsServing(host)));
+        _network.RunHandshakeRounds();
+        Assert.All(_network.RunningHosts.Take(3), host => Assert.True(_network.IsHostInQuorum(host)));
     }
 
     [Fact]
@@ -385,14 +390,14 @@ public sealed class BootstrapTests
         _network.GrowCluster(initialSize: 3, finalSize: 3);
         var newer = _network.RunningHosts;
 
-        _network.Restart(older[2]);
-        _network.Settle();
-        Assert.True(_network.IsServing(newer[0]));
+        _network.RestartHost(older[2]);
+        _network.RunHandshakeRounds();
+        Assert.True(_network.IsHostInQuorum(newer[0]));
 
-        _network.Restart(older[0]);
-        _network.Restart(older[1]);
-        _network.Restart(newer[2]);
-        _network.Settle();
+        _network.RestartHost(older[0]);
+        _network.RestartHost(older[1]);
+        _network.RestartHost(newer[2]);
+        _network.RunHandshakeRounds();
         Assert.All(older.Concat(newer), host => Assert.Equal(BootstrapState.Bootstrapped, host.State));
     }
 
@@ -402,7 +407,7 @@ public sealed class BootstrapTests
         _network.GrowCluster(initialSize: 1, finalSize: 3);
         BootstrapInPartition([1]);
         _network.UnixMs += (long)TimeSpan.FromHours(24).TotalMilliseconds;
-        _network.Settle();
+        _network.RunHandshakeRounds();
         Assert.All(_network.RunningHosts, host => Assert.Equal(BootstrapState.Bootstrapped, host.State));
     }
 
@@ -415,8 +420,8 @@ public sealed class BootstrapTests
     {
         var predecessor = _network.GrowCluster(initialSize: 3, finalSize: 3, clusterName);
         StartRestoredMember(predecessor.ClusterId, _network.UnixMs - clockLagMs, clusterName);
-        _network.Settle();
-        Assert.All(_network.RunningHosts, host => Assert.True(_network.IsServing(host)));
+        _network.RunHandshakeRounds();
+        Assert.All(_network.RunningHosts, host => Assert.True(_network.IsHostInQuorum(host)));
     }
 
     [Fact]
@@ -424,11 +429,11 @@ public sealed class BootstrapTests
     {
         var predecessor = _network.GrowCluster(initialSize: 3, finalSize: 3, "orders");
         var backupMs = _network.UnixMs;
-        _network.Stop(1);
+        _network.StopHost(1);
         BootstrapInPartition([2, 3], configured: [1, 2, 3], "orders");
 
         StartRestoredMember(predecessor.ClusterId, backupMs, "orders");
-        _network.Settle();
+        _network.RunHandshakeRounds();
         Assert.Equal(
             [BootstrapState.Bootstrapped, BootstrapState.DuplicateCluster, BootstrapState.DuplicateCluster],
             _network.RunningHosts.Select(host => host.State)
@@ -451,20 +456,20 @@ public sealed class BootstrapTests
         network.GrowCluster(initialSize: 1, finalSize: 3);
         var authentic = network.CreateHandshake(network[2], new MemberId(1));
         var forged = authentic with { IsAuthenticated = false, IsSecure = true };
-        network.Stop(2);
-        network.Stop(3);
+        network.StopHost(2);
+        network.StopHost(3);
 
-        var member = network.StartEmpty(1, [1, 4]);
-        network.StartEmpty(4, [1, 4]);
+        var member = network.StartEmptyHost(1, [1, 4]);
+        network.StartEmptyHost(4, [1, 4]);
         network.ReceiveHandshake(member, forged);
-        network.Settle();
+        network.RunHandshakeRounds();
         network.ReceiveHandshake(member, forged);
         var stoppedPeerHandshake = network.CreateHandshake(network[4], new MemberId(1)) with
         {
             DiscoveredClusterId = Guid.NewGuid(),
         };
         network.ReceiveHandshake(member, stoppedPeerHandshake with { IsAuthenticated = false });
-        Assert.True(network.IsServing(member));
+        Assert.True(network.IsHostInQuorum(member));
 
         network.ReceiveHandshake(member, authentic);
         Assert.Equal(BootstrapState.DuplicateCluster, member.State);
@@ -475,7 +480,7 @@ public sealed class BootstrapTests
         var host = network.RunningHosts[random.Next(network.RunningHosts.Count)];
         if (random.NextBool(0.05))
         {
-            network.Restart(host);
+            network.RestartHost(host);
         }
         else if (random.NextBool(0.3))
         {
@@ -504,9 +509,9 @@ public sealed class BootstrapTests
 
         var now = DateTimeOffset.FromUnixTimeMilliseconds(_network.UnixMs);
         var configuration = ClusterRestore.InitializeState(state, first, [2, 3], isSecure: false, [], now);
-        _network.Start(
+        _network.StartHost(
             new BootstrapNetwork.Host(1, BootstrapNetwork.ToMemberIds([1, 2, 3]), clusterName, bootstrap: true),
-            ClusterRestore.CreateIdentity(first, configuration, state, predecessor)
+            ClusterRestore.CreateDirectoryIdentity(first, configuration, state, predecessor)
         );
     }
 
@@ -516,7 +521,7 @@ public sealed class BootstrapTests
         foreach (var removed in _network.RunningHosts.Select(host => host.Address).Except(remaining))
         {
             configuration = configuration.WithoutMember(removed);
-            _network.Stop(removed);
+            _network.StopHost(removed);
         }
 
         Array.ForEach(remaining, address => _network[address].BootstrapMachine.UpdateConfiguration(configuration));
@@ -530,9 +535,9 @@ public sealed class BootstrapTests
     )
     {
         _network.IsolatedAddresses.UnionWith(addresses);
-        Array.ForEach(addresses, address => _network.StartEmpty(address, configured ?? addresses, clusterName));
-        _network.Settle();
-        Assert.True(_network.IsServing(_network[addresses[0]]));
+        Array.ForEach(addresses, address => _network.StartEmptyHost(address, configured ?? addresses, clusterName));
+        _network.RunHandshakeRounds();
+        Assert.True(_network.IsHostInQuorum(_network[addresses[0]]));
         _network.IsolatedAddresses.Clear();
         return _network[addresses[0]];
     }

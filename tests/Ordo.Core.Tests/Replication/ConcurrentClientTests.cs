@@ -12,7 +12,7 @@ public sealed class ConcurrentClientTests
     private const int ClientCount = 24;
 
     private readonly ThreeMemberCluster _cluster = new();
-    private readonly List<(MemberId MemberId, RecordingCallback Callback)> _pending = [];
+    private readonly List<(MemberId MemberId, RecordingCallback Callback)> _pendingRequests = [];
     private readonly List<long> _issuedIds = [];
     private readonly List<MemberId> _membersWithoutClients = [];
     private int _unavailableCount;
@@ -39,7 +39,7 @@ public sealed class ConcurrentClientTests
 
         RunClientsFor(100);
         Assert.True(_issuedIds.Count > 2 * ClientCount, $"{_issuedIds.Count} ids in the first 100 ms.");
-        for (var round = 0; round < TestRun.ChooseRounds(defaultTier: 3, higherTiers: 7); round++)
+        for (var round = 0; round < TestRun.ChooseRoundCountByTier(defaultTier: 3, higherTiers: 7); round++)
         {
             InjectFault(fault, _cluster.Leader);
             RunClientsFor(1501); // An odd number: each time it happens at another moment of a round.
@@ -49,7 +49,7 @@ public sealed class ConcurrentClientTests
         }
 
         _cluster.RunUntil(() =>
-            _pending.All(request => request.Callback.Result is not null || request.Callback.Failure is not null)
+            _pendingRequests.All(request => request.Callback.Result is not null || request.Callback.Failure is not null)
         );
         CollectResults(resubmit: false);
         Assert.Equal(_issuedIds.Count, _issuedIds.Distinct().Count());
@@ -82,7 +82,7 @@ public sealed class ConcurrentClientTests
     }
 
     private void SubmitRequest(MemberId memberId) =>
-        _pending.Add((memberId, _cluster.Submit(memberId, new NextIdsCommand("orders"))));
+        _pendingRequests.Add((memberId, _cluster.SubmitCommand(memberId, new NextIdsCommand("orders"))));
 
     private void RunClientsFor(int milliseconds)
     {
@@ -96,12 +96,12 @@ public sealed class ConcurrentClientTests
     private void CollectResults(bool resubmit)
     {
         foreach (
-            var (memberId, callback) in _pending
+            var (memberId, callback) in _pendingRequests
                 .Where(request => request.Callback.Result is not null || request.Callback.Failure is not null)
                 .ToList()
         )
         {
-            _pending.Remove((memberId, callback));
+            _pendingRequests.Remove((memberId, callback));
             if (callback.Result is { } result)
             {
                 _issuedIds.Add(result.FirstValue);
@@ -124,23 +124,23 @@ public sealed class ConcurrentClientTests
                 _cluster.IsolatedMembers.Add(leader);
                 break;
             case "the leader hands over":
-                _cluster.Post(leader, new TransferLeadershipInput());
+                _cluster.EnqueueInput(leader, new TransferLeadershipInput());
                 break;
             case "the leader's disk is full":
-                _cluster.Post(leader, new FreeSpaceInput(false));
+                _cluster.EnqueueInput(leader, new FreeSpaceInput(false));
                 break;
             case "the leader restarts":
-                Restart(leader);
+                RestartMember(leader);
                 break;
         }
     }
 
     /// <summary>Nobody answers the callers of a member that was killed: they ask again.</summary>
-    private void Restart(MemberId leader)
+    private void RestartMember(MemberId leader)
     {
-        _cluster.Kill(leader);
-        var lostRequests = _pending.RemoveAll(request => request.MemberId == leader);
-        _cluster.Start(leader);
+        _cluster.KillMember(leader);
+        var lostRequests = _pendingRequests.RemoveAll(request => request.MemberId == leader);
+        _cluster.StartMember(leader);
         for (var i = 0; i < lostRequests; i++)
         {
             SubmitRequest(leader);
@@ -154,7 +154,7 @@ public sealed class ConcurrentClientTests
         {
             foreach (var id in new[] { 1, 2, 3 })
             {
-                _cluster.Post(new MemberId(id), new FreeSpaceInput(true));
+                _cluster.EnqueueInput(new MemberId(id), new FreeSpaceInput(true));
             }
         }
     }

@@ -31,10 +31,10 @@ public sealed class CorruptionRepairTests
         );
         disk.FlipBits(segment, 300, 1);
         _cluster.RunUntil(() => !disk.ListFiles().Contains(segment));
-        Assert.Contains(disk.ListFiles(), IsSnapshot);
+        Assert.Contains(disk.ListFiles(), IsSnapshotFileName);
 
-        _cluster.Kill(follower);
-        _cluster.Start(follower);
+        _cluster.KillMember(follower);
+        _cluster.StartMember(follower);
         Assert.Equal((term, 40UL), (_cluster[follower].Raft.Term, _cluster[follower].State.Position));
     }
 
@@ -44,10 +44,10 @@ public sealed class CorruptionRepairTests
         var (leader, laggingFollower) = (_cluster.Leader, _cluster.Follower);
         _cluster.IsolatedMembers.Add(laggingFollower);
         AllocateIds(count: 40);
-        _cluster.Post(leader, new CorruptionInput("A reason to write one."));
-        _cluster.RunUntil(() => _cluster[leader].Raft.BaseIndex > _cluster[laggingFollower].Raft.LastIndex);
+        _cluster.EnqueueInput(leader, new CorruptionInput("A reason to write one."));
+        _cluster.RunUntil(() => _cluster[leader].Raft.LastCompactedIndex > _cluster[laggingFollower].Raft.LastIndex);
 
-        var snapshot = _disks[leader].ListFiles().Single(IsSnapshot);
+        var snapshot = _disks[leader].ListFiles().Single(IsSnapshotFileName);
         _disks[leader].FlipBits(snapshot, 100, 1);
         _cluster.IsolatedMembers.Clear();
         _cluster.RunUntil(() => _cluster[laggingFollower].State.Position == _cluster[leader].State.Position);
@@ -57,12 +57,12 @@ public sealed class CorruptionRepairTests
     {
         for (; count > 0; count--)
         {
-            var callback = _cluster.Submit(_cluster.Leader, new NextIdsCommand("orders"));
+            var callback = _cluster.SubmitCommand(_cluster.Leader, new NextIdsCommand("orders"));
             _cluster.RunUntil(() => callback.Result is not null);
         }
 
         _cluster.RunFor(1100); // Everybody has heard of it, and told so.
     }
 
-    private static bool IsSnapshot(string name) => name.StartsWith("snapshot-", StringComparison.Ordinal);
+    private static bool IsSnapshotFileName(string name) => name.StartsWith("snapshot-", StringComparison.Ordinal);
 }

@@ -115,7 +115,7 @@ public class GroupCommitTests
     {
         private readonly GroupCommit _groupCommit = new(default);
         private readonly SortedDictionary<long, List<LoadEvent>> _events = [];
-        private readonly List<(long ArrivedAt, Client? Client)> _queued = [];
+        private readonly List<(long ArrivedAt, Client? Client)> _queuedCommands = [];
         private ulong _randomState = 1;
         private long _now;
         private long _inFlightCount;
@@ -188,7 +188,7 @@ public class GroupCommitTests
                     events.ForEach(HandleEvent);
                 }
 
-                Step();
+                SendBatchIfReady();
             }
         }
 
@@ -196,7 +196,7 @@ public class GroupCommitTests
         {
             if (loadEvent.ArrivingClient is { IsStopped: false } client)
             {
-                _queued.Add((_now, client));
+                _queuedCommands.Add((_now, client));
             }
 
             foreach (var completed in loadEvent.CompletedClients ?? [])
@@ -212,17 +212,17 @@ public class GroupCommitTests
             }
         }
 
-        private void Step()
+        private void SendBatchIfReady()
         {
             if (
-                (useGroupCommit && _groupCommit.ShouldWait(new Instant(_now), _inFlightCount, _queued.Count))
-                || _queued.Count == 0
+                (useGroupCommit && _groupCommit.ShouldWait(new Instant(_now), _inFlightCount, _queuedCommands.Count))
+                || _queuedCommands.Count == 0
             )
             {
                 return;
             }
 
-            foreach (var (arrivedAt, _) in _queued)
+            foreach (var (arrivedAt, _) in _queuedCommands)
             {
                 _totalDelayUs += _now - arrivedAt;
                 DelayedCommandCount += _now > arrivedAt ? 1 : 0;
@@ -230,10 +230,10 @@ public class GroupCommitTests
             }
 
             _batchCount++;
-            CommandCount += _queued.Count;
-            _inFlightCount += _queued.Count;
-            Schedule(_now + commitLatencyUs, new LoadEvent(null, [.. _queued.Select(queued => queued.Client)]));
-            _queued.Clear();
+            CommandCount += _queuedCommands.Count;
+            _inFlightCount += _queuedCommands.Count;
+            Schedule(_now + commitLatencyUs, new LoadEvent(null, [.. _queuedCommands.Select(queued => queued.Client)]));
+            _queuedCommands.Clear();
         }
 
         private void Schedule(long timeUs, LoadEvent loadEvent)

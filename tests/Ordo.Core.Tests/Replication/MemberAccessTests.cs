@@ -19,7 +19,7 @@ public sealed class MemberAccessTests
             )
         )
         {
-            _cluster.Post(
+            _cluster.EnqueueInput(
                 id,
                 new HandshakeInput(
                     new Handshake(
@@ -39,14 +39,18 @@ public sealed class MemberAccessTests
     public void Leader_rejects_a_membership_change_from_a_revoked_or_anonymous_client()
     {
         var revoked = GrantAdmin("fired");
-        Apply(new SetAccessCommand("fired", default, []));
+        SubmitAndAssertOk(new SetAccessCommand("fired", default, []));
 
         foreach (var principal in new[] { revoked, Principal.Anonymous })
         {
             var callback = new RecordingCallback();
-            _cluster.Post(
+            _cluster.EnqueueInput(
                 _cluster.Leader,
-                new MembershipChangeInput(callback, new MembershipChange.Remove(_cluster.Follower.Value), principal)
+                new MembershipChangeInput(
+                    callback,
+                    new MembershipChange.RemoveMember(_cluster.Follower.Value),
+                    principal
+                )
             );
             _cluster.RunUntil(() => callback.Failure is not null || callback.Result is not null);
             Assert.Contains("admin permission", callback.Failure?.Reason, StringComparison.Ordinal);
@@ -57,11 +61,11 @@ public sealed class MemberAccessTests
     public void Revocation_in_the_last_command_survives_a_restart_without_a_quorum()
     {
         GrantAdmin("fired");
-        Apply(new SetAccessCommand("fired", default, []));
+        SubmitAndAssertOk(new SetAccessCommand("fired", default, []));
         _cluster.RunFor(1000);
-        Array.ForEach(MemberIds, _cluster.Kill);
+        Array.ForEach(MemberIds, _cluster.KillMember);
 
-        _cluster.Start(MemberIds[0]);
+        _cluster.StartMember(MemberIds[0]);
         _cluster.RunFor(100);
 
         Assert.Equal("root", Assert.Single(_cluster[MemberIds[0]].State.Access.Users).Name);
@@ -75,26 +79,26 @@ public sealed class MemberAccessTests
 
         var flood = Enumerable
             .Range(0, 17_000)
-            .Select(_ => _cluster.Submit(_cluster.Leader, command, principal: heavyUser))
+            .Select(_ => _cluster.SubmitCommand(_cluster.Leader, command, principal: heavyUser))
             .ToList();
-        var other = _cluster.Submit(_cluster.Leader, command, principal: lightUser);
+        var other = _cluster.SubmitCommand(_cluster.Leader, command, principal: lightUser);
         _cluster.RunUntil(() => other.Result is not null || other.Failure is not null);
 
         Assert.NotNull(flood[^1].Failure);
         Assert.NotNull(other.Result);
-        var later = _cluster.Submit(_cluster.Leader, command, principal: heavyUser);
+        var later = _cluster.SubmitCommand(_cluster.Leader, command, principal: heavyUser);
         _cluster.RunUntil(() => later.Result is not null);
     }
 
     private Principal GrantAdmin(string name)
     {
-        Apply(new SetAccessCommand(name, default, [new AccessRule(Permission.Admin, "")]));
+        SubmitAndAssertOk(new SetAccessCommand(name, default, [new AccessRule(Permission.Admin, "")]));
         return _cluster[_cluster.Leader].State.Access.Users.Single(user => user.Name == name).TokenPrincipal;
     }
 
-    private void Apply(Command command)
+    private void SubmitAndAssertOk(Command command)
     {
-        var callback = _cluster.Submit(_cluster.Leader, command);
+        var callback = _cluster.SubmitCommand(_cluster.Leader, command);
         _cluster.RunUntil(() => callback.Result is not null || callback.Failure is not null);
         Assert.Equal(CommandStatus.Ok, callback.Result?.Status);
     }

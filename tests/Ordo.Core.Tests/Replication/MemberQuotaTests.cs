@@ -7,7 +7,7 @@ namespace Ordo.Replication.Tests;
 public sealed class MemberQuotaTests
 {
     private static readonly MemberId[] MemberIds = [new(1), new(2), new(3)];
-    private static readonly Quotas SmallQuotas = new(TopicBytes: 10_000, TableBytes: 1_000_000);
+    private static readonly Quotas SmallQuotas = new(MaxTopicBytes: 10_000, MaxTableBytes: 1_000_000);
 
     private readonly ThreeMemberCluster _cluster = new(snapshotIntervalBytes: 1000);
 
@@ -16,7 +16,7 @@ public sealed class MemberQuotaTests
     {
         RestartWithCapacity(MemberIds[2], SmallQuotas);
 
-        _cluster.RunUntil(() => MemberIds.All(id => _cluster[id].State.Quotas.Current == SmallQuotas));
+        _cluster.RunUntil(() => MemberIds.All(id => _cluster[id].State.Quotas.CurrentQuotas == SmallQuotas));
         var position = _cluster[MemberIds[0]].State.Position;
         _cluster.RunFor(3000);
 
@@ -27,17 +27,17 @@ public sealed class MemberQuotaTests
     public void Quotas_rise_only_after_the_smallest_member_returns_with_more_capacity()
     {
         RestartWithCapacity(MemberIds[2], SmallQuotas);
-        _cluster.RunUntil(() => MemberIds.All(id => _cluster[id].State.Quotas.Current == SmallQuotas));
-        _cluster.Kill(MemberIds[2]);
+        _cluster.RunUntil(() => MemberIds.All(id => _cluster[id].State.Quotas.CurrentQuotas == SmallQuotas));
+        _cluster.KillMember(MemberIds[2]);
         RestartWithCapacity(MemberIds[0], Quotas.Default);
         RestartWithCapacity(MemberIds[1], Quotas.Default);
 
         _cluster.RunFor(5000);
-        Assert.Equal(SmallQuotas, _cluster[MemberIds[0]].State.Quotas.Current);
+        Assert.Equal(SmallQuotas, _cluster[MemberIds[0]].State.Quotas.CurrentQuotas);
 
-        _cluster.Capacities.Clear();
-        _cluster.Start(MemberIds[2]);
-        _cluster.RunUntil(() => MemberIds.All(id => _cluster[id].State.Quotas.Current == Quotas.Default));
+        _cluster.QuotaCapacities.Clear();
+        _cluster.StartMember(MemberIds[2]);
+        _cluster.RunUntil(() => MemberIds.All(id => _cluster[id].State.Quotas.CurrentQuotas == Quotas.Default));
     }
 
     [Fact]
@@ -58,15 +58,15 @@ public sealed class MemberQuotaTests
 
         void Run(IEnumerable<Command> commands)
         {
-            var last = commands.Select(command => _cluster.Submit(leader, command)).ToList()[^1];
+            var last = commands.Select(command => _cluster.SubmitCommand(leader, command)).ToList()[^1];
             _cluster.RunUntil(() => last.Result is not null);
         }
     }
 
     private void RestartWithCapacity(MemberId id, Quotas capacity)
     {
-        _cluster.Kill(id);
-        _cluster.Capacities[id] = capacity;
-        _cluster.Start(id);
+        _cluster.KillMember(id);
+        _cluster.QuotaCapacities[id] = capacity;
+        _cluster.StartMember(id);
     }
 }

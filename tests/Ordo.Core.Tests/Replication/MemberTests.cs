@@ -19,7 +19,7 @@ public sealed class MemberTests
         var callbacks = new List<RecordingCallback>();
         for (var i = 0; i < 30; i++)
         {
-            callbacks.Add(cluster.Submit(new MemberId((i % 3) + 1), NextIdCommand));
+            callbacks.Add(cluster.SubmitCommand(new MemberId((i % 3) + 1), NextIdCommand));
             cluster.RunUntil(() => callbacks[^1].Result is not null);
         }
 
@@ -34,7 +34,10 @@ public sealed class MemberTests
     public void Commands_submitted_in_one_step_get_consecutive_ids()
     {
         var cluster = StartClusterWithLeader();
-        var callbacks = Enumerable.Range(0, 100).Select(_ => cluster.Submit(cluster.Leader, NextIdCommand)).ToList();
+        var callbacks = Enumerable
+            .Range(0, 100)
+            .Select(_ => cluster.SubmitCommand(cluster.Leader, NextIdCommand))
+            .ToList();
         cluster.RunUntil(() => callbacks.All(callback => callback.Result is not null));
         Assert.Equal(
             Enumerable.Range(1, 100).Select(i => (long)i),
@@ -47,7 +50,7 @@ public sealed class MemberTests
     {
         var cluster = new ThreeMemberCluster();
         cluster.IsolatedMembers.UnionWith([new(1), new(2), new(3)]);
-        var callback = cluster.Submit(new MemberId(1), NextIdCommand, deadlineMs: 700);
+        var callback = cluster.SubmitCommand(new MemberId(1), NextIdCommand, deadlineMs: 700);
         cluster.RunUntil(() => callback.Failure is not null);
         Assert.Equal(FailureKind.Unavailable, callback.Failure!.Value.Kind);
     }
@@ -58,15 +61,15 @@ public sealed class MemberTests
         var cluster = StartClusterWithLeader();
         var leader = cluster.Leader;
         cluster.IsolatedMembers.Add(leader);
-        var callback = cluster.Submit(leader, NextIdCommand, deadlineMs: 100);
+        var callback = cluster.SubmitCommand(leader, NextIdCommand, deadlineMs: 100);
         cluster.RunUntil(() => callback.Failure is not null);
         Assert.Equal(FailureKind.OutcomeUnknown, callback.Failure!.Value.Kind);
         cluster.RunUntil(() => !cluster.Leader.IsNone);
         cluster.IsolatedMembers.Clear();
-        var next = cluster.Submit(cluster.Leader, NextIdCommand);
+        var next = cluster.SubmitCommand(cluster.Leader, NextIdCommand);
         cluster.RunUntil(() => next.Result is not null);
         cluster.RunFor(1500);
-        var last = cluster.Submit(cluster.Leader, NextIdCommand);
+        var last = cluster.SubmitCommand(cluster.Leader, NextIdCommand);
         cluster.RunUntil(() => last.Result is not null);
         Assert.Equal(3, last.Result!.Value.FirstValue);
     }
@@ -78,15 +81,15 @@ public sealed class MemberTests
         var oldLeader = cluster.Leader;
         var follower = cluster.Follower;
         cluster.MembersWithStalledDisk.Add(oldLeader);
-        var callback = cluster.Submit(follower, NextIdCommand);
+        var callback = cluster.SubmitCommand(follower, NextIdCommand);
         cluster.RunFor(20);
-        cluster.Kill(oldLeader);
-        cluster.Post(new MemberId(1), new PeerDisconnectedInput(oldLeader));
-        cluster.Post(new MemberId(2), new PeerDisconnectedInput(oldLeader));
-        cluster.Post(new MemberId(3), new PeerDisconnectedInput(oldLeader));
+        cluster.KillMember(oldLeader);
+        cluster.EnqueueInput(new MemberId(1), new PeerDisconnectedInput(oldLeader));
+        cluster.EnqueueInput(new MemberId(2), new PeerDisconnectedInput(oldLeader));
+        cluster.EnqueueInput(new MemberId(3), new PeerDisconnectedInput(oldLeader));
         cluster.RunUntil(() => callback.Result is not null);
         Assert.Equal(1, callback.Result!.Value.FirstValue);
-        var second = cluster.Submit(follower, NextIdCommand);
+        var second = cluster.SubmitCommand(follower, NextIdCommand);
         cluster.RunUntil(() => second.Result is not null);
         Assert.Equal(2, second.Result!.Value.FirstValue);
     }
@@ -96,14 +99,14 @@ public sealed class MemberTests
     {
         var cluster = StartClusterWithLeader();
         var victim = cluster.Leader;
-        var before = cluster.Submit(victim, NextIdCommand);
+        var before = cluster.SubmitCommand(victim, NextIdCommand);
         cluster.RunUntil(() => before.Result is not null);
         var incarnation = cluster[victim].Incarnation;
-        cluster.Kill(victim);
+        cluster.KillMember(victim);
         cluster.RunUntil(() => !cluster.Leader.IsNone);
-        cluster.Start(victim);
+        cluster.StartMember(victim);
         Assert.True(cluster[victim].Incarnation > incarnation);
-        var after = cluster.Submit(victim, NextIdCommand);
+        var after = cluster.SubmitCommand(victim, NextIdCommand);
         cluster.RunUntil(() => after.Result is not null);
         Assert.Equal(2, after.Result!.Value.FirstValue);
     }
@@ -112,18 +115,18 @@ public sealed class MemberTests
     public void Linearizable_read_sees_acknowledged_writes_and_fails_on_an_isolated_leader()
     {
         var cluster = StartClusterWithLeader();
-        var write = cluster.Submit(cluster.Leader, NextIdCommand);
+        var write = cluster.SubmitCommand(cluster.Leader, NextIdCommand);
         cluster.RunUntil(() => write.Result is not null);
-        var read = cluster.Read(cluster.Follower, local: false);
+        var read = cluster.SubmitRead(cluster.Follower, local: false);
         cluster.RunUntil(() => read.ReadPosition is not null);
         Assert.Equal(1UL, read.ReadPosition);
 
         var isolatedLeader = cluster.Leader;
         cluster.IsolatedMembers.Add(isolatedLeader);
-        var stale = cluster.Read(isolatedLeader, local: false, deadlineMs: 500);
+        var stale = cluster.SubmitRead(isolatedLeader, local: false, deadlineMs: 500);
         cluster.RunUntil(() => stale.Failure is not null);
         Assert.Null(stale.ReadPosition);
-        var local = cluster.Read(isolatedLeader, local: true);
+        var local = cluster.SubmitRead(isolatedLeader, local: true);
         cluster.RunUntil(() => local.ReadPosition is not null);
     }
 
@@ -134,19 +137,19 @@ public sealed class MemberTests
         var laggingFollower = cluster.Follower;
         cluster.IsolatedMembers.Add(laggingFollower);
         cluster.RunFor(1500); // By now the leader keeps nothing for it any more.
-        var original = cluster.Submit(cluster.Leader, new NextIdsCommand("orders", IdempotencyKey: "k1"));
+        var original = cluster.SubmitCommand(cluster.Leader, new NextIdsCommand("orders", IdempotencyKey: "k1"));
         cluster.RunUntil(() => original.Result is not null);
         for (var i = 0; i < 300; i++)
         {
-            var filler = cluster.Submit(cluster.Leader, NextIdCommand);
+            var filler = cluster.SubmitCommand(cluster.Leader, NextIdCommand);
             cluster.RunUntil(() => filler.Result is not null);
         }
 
-        Assert.InRange(cluster[cluster.Leader].Raft.BaseIndex.Value, 100, 400);
+        Assert.InRange(cluster[cluster.Leader].Raft.LastCompactedIndex.Value, 100, 400);
         cluster.IsolatedMembers.Clear();
         cluster.RunUntil(() => cluster[laggingFollower].State.Position == cluster[cluster.Leader].State.Position);
         Assert.Equal(cluster[cluster.Leader].State.Hash, cluster[laggingFollower].State.Hash);
-        var retry = cluster.Submit(laggingFollower, new NextIdsCommand("orders", IdempotencyKey: "k1"));
+        var retry = cluster.SubmitCommand(laggingFollower, new NextIdsCommand("orders", IdempotencyKey: "k1"));
         cluster.RunUntil(() => retry.Result is not null);
         Assert.Equal(original.Result!.Value.FirstValue, retry.Result!.Value.FirstValue);
         Assert.True(retry.Result!.Value.IsReplayed);
@@ -158,16 +161,16 @@ public sealed class MemberTests
         var cluster = StartClusterWithLeader();
         var (leader, follower) = (cluster.Leader, cluster.Follower);
         cluster.ShouldIntercept = message => message is ReadIndexReply;
-        cluster.Read(follower, local: false);
+        cluster.SubmitRead(follower, local: false);
         cluster.RunUntil(() => cluster.InterceptedMessages.Count > 0);
         var lateReply = cluster.InterceptedMessages[0];
-        cluster.Kill(follower);
-        cluster.Start(follower);
+        cluster.KillMember(follower);
+        cluster.StartMember(follower);
         cluster.RunUntil(() => cluster[follower].Raft.Leader == leader);
 
-        var read = cluster.Read(follower, local: false);
+        var read = cluster.SubmitRead(follower, local: false);
         cluster.RunUntil(() => cluster.InterceptedMessages.Count > 1);
-        cluster.Post(follower, new PeerMessageInput(leader, lateReply));
+        cluster.EnqueueInput(follower, new PeerMessageInput(leader, lateReply));
         cluster.RunFor(50);
         Assert.Null(read.ReadPosition);
         cluster.ShouldIntercept = _ => false;
@@ -179,12 +182,12 @@ public sealed class MemberTests
     {
         var cluster = StartClusterWithLeader();
         var fullMember = cluster.Leader;
-        cluster.Post(fullMember, new FreeSpaceInput(HasFreeSpace: false));
-        var failed = cluster.Submit(fullMember, NextIdCommand);
+        cluster.EnqueueInput(fullMember, new FreeSpaceInput(HasFreeSpace: false));
+        var failed = cluster.SubmitCommand(fullMember, NextIdCommand);
         cluster.RunUntil(() => failed.Failure is not null);
         Assert.Equal(FailureKind.Unavailable, failed.Failure!.Value.Kind);
         cluster.RunUntil(() => !cluster.Leader.IsNone && cluster.Leader != fullMember);
-        var succeeded = cluster.Submit(cluster.Leader, NextIdCommand);
+        var succeeded = cluster.SubmitCommand(cluster.Leader, NextIdCommand);
         cluster.RunUntil(() => succeeded.Result is not null);
     }
 
@@ -193,13 +196,13 @@ public sealed class MemberTests
     {
         var cluster = StartClusterWithLeader();
         var before = cluster[cluster.Leader].Raft.LastIndex;
-        cluster.Post(
+        cluster.EnqueueInput(
             cluster.Leader,
             new PeerMessageInput(cluster.Follower, new ForwardedCommands(99, 1, [new byte[] { 1, 2, 3 }]))
         );
         cluster.RunFor(100);
         Assert.Equal(before, cluster[cluster.Leader].Raft.LastIndex);
-        var succeeded = cluster.Submit(cluster.Leader, NextIdCommand);
+        var succeeded = cluster.SubmitCommand(cluster.Leader, NextIdCommand);
         cluster.RunUntil(() => succeeded.Result is not null);
     }
 
@@ -208,8 +211,8 @@ public sealed class MemberTests
     {
         var cluster = new ThreeMemberCluster();
         cluster.IsolatedMembers.UnionWith([new(1), new(2), new(3)]);
-        cluster.Submit(new MemberId(1), NextIdCommand);
-        cluster.Read(new MemberId(1), local: false);
+        cluster.SubmitCommand(new MemberId(1), NextIdCommand);
+        cluster.SubmitRead(new MemberId(1), local: false);
         cluster.RunFor(5);
         var effects = cluster[new MemberId(1)].Stop();
         Assert.Equal(FailureKind.Unavailable, Assert.Single(effects.CommandFailures).Failure.Kind);
@@ -229,13 +232,13 @@ public sealed class MemberTests
         Assert.Equal(last, cluster[cluster.Leader].Raft.LastIndex);
 
         ReportFeatureLevel(cluster, publisher, FeatureLevel.MaxSupported, others[1]); // It was updated, and has greeted again.
-        var published = cluster.Submit(publisher, PublishNewsCommand);
+        var published = cluster.SubmitCommand(publisher, PublishNewsCommand);
         cluster.RunUntil(() => published.Result is not null);
         Assert.Equal(1, published.Result!.Value.FirstValue);
 
         void AssertUnavailable(string reason)
         {
-            var failed = cluster.Submit(publisher, PublishNewsCommand);
+            var failed = cluster.SubmitCommand(publisher, PublishNewsCommand);
             cluster.RunUntil(() => failed.Failure is not null);
             Assert.Equal(FailureKind.Unavailable, failed.Failure!.Value.Kind);
             Assert.StartsWith(reason, failed.Failure!.Value.Reason, StringComparison.Ordinal);
@@ -248,7 +251,10 @@ public sealed class MemberTests
         var cluster = StartClusterWithLeader();
         var publisher = cluster.Follower;
         ReportFeatureLevel(cluster, publisher, FeatureLevel.MaxSupported, GetPeers(publisher));
-        var published = Enumerable.Range(0, 100).Select(_ => cluster.Submit(publisher, PublishNewsCommand)).ToList();
+        var published = Enumerable
+            .Range(0, 100)
+            .Select(_ => cluster.SubmitCommand(publisher, PublishNewsCommand))
+            .ToList();
         cluster.RunUntil(() => published.All(callback => callback.Result is not null));
         Assert.Equal(
             Enumerable.Range(1, 100).Select(i => (long)i),
@@ -256,9 +262,9 @@ public sealed class MemberTests
         );
         Assert.Equal(101UL, cluster[publisher].State.Position);
 
-        cluster.Kill(publisher);
-        cluster.Start(publisher);
-        Assert.Equal(FeatureLevel.Topics, cluster[publisher].State.Level.Current);
+        cluster.KillMember(publisher);
+        cluster.StartMember(publisher);
+        Assert.Equal(FeatureLevel.Topics, cluster[publisher].State.ClusterFeatureLevel.Current);
     }
 
     [Fact]
@@ -268,7 +274,7 @@ public sealed class MemberTests
         ReportFeatureLevel(cluster, cluster.Leader, FeatureLevel.MaxSupported, GetPeers(cluster.Leader));
         for (var message = 1; message <= 3; message++)
         {
-            var published = cluster.Submit(cluster.Leader, PublishNewsCommand);
+            var published = cluster.SubmitCommand(cluster.Leader, PublishNewsCommand);
             cluster.RunUntil(() => published.Result is not null);
             var startedAt = cluster.NowMicroseconds;
             cluster.RunUntil(() =>
@@ -284,21 +290,21 @@ public sealed class MemberTests
     public void One_clock_skewed_by_a_year_does_not_expire_idempotency_keys(int days)
     {
         var cluster = StartClusterWithLeader();
-        var original = cluster.Submit(cluster.Leader, new NextIdsCommand("orders", IdempotencyKey: "order-1"));
+        var original = cluster.SubmitCommand(cluster.Leader, new NextIdsCommand("orders", IdempotencyKey: "order-1"));
         cluster.RunUntil(() => original.Result is not null);
         foreach (var skewedMember in new[] { cluster.Follower, cluster.Leader })
         {
-            cluster.Kill(skewedMember);
+            cluster.KillMember(skewedMember);
             cluster.ClockSkews.Clear();
             cluster.ClockSkews[skewedMember] = TimeSpan.FromDays(days);
             cluster.RunUntil(() => !cluster.Leader.IsNone);
-            cluster.Start(skewedMember);
-            var callback = cluster.Submit(skewedMember, NextIdCommand);
+            cluster.StartMember(skewedMember);
+            var callback = cluster.SubmitCommand(skewedMember, NextIdCommand);
             cluster.RunUntil(() => callback.Result is not null);
             cluster.RunFor(600); // By now it has heard the leader.
         }
 
-        var retry = cluster.Submit(cluster.Follower, new NextIdsCommand("orders", IdempotencyKey: "order-1"));
+        var retry = cluster.SubmitCommand(cluster.Follower, new NextIdsCommand("orders", IdempotencyKey: "order-1"));
         cluster.RunUntil(() => retry.Result is not null);
         Assert.Equal((1, true), (retry.Result!.Value.FirstValue, retry.Result!.Value.IsReplayed));
         Assert.InRange(
@@ -314,10 +320,10 @@ public sealed class MemberTests
     }
 
     [Fact]
-    public void Cluster_time_follows_the_majority_of_clocks_after_a_full_restart()
+    public void Cluster_time_follows_a_quorum_of_clocks_after_a_full_restart()
     {
         var cluster = StartClusterWithLeader();
-        var original = cluster.Submit(cluster.Leader, new NextIdsCommand("orders", IdempotencyKey: "order-1"));
+        var original = cluster.SubmitCommand(cluster.Leader, new NextIdsCommand("orders", IdempotencyKey: "order-1"));
         cluster.RunUntil(() => original.Result is not null);
         var before = cluster[cluster.Leader].State.TimeMs;
         cluster.RunFor(2000); // Everybody has noted how old the cluster is.
@@ -344,7 +350,7 @@ public sealed class MemberTests
         params MemberId[] members
     ) =>
         Array.ForEach(members, member =>
-            cluster.Post(
+            cluster.EnqueueInput(
                 to,
                 new HandshakeInput(
                     new Handshake(
@@ -364,13 +370,13 @@ public sealed class MemberTests
         for (var index = 0; index < days.Length; index++)
         {
             var member = new MemberId(index + 1);
-            cluster.Kill(member);
+            cluster.KillMember(member);
             cluster.ClockSkews[member] = cluster.ClockSkews.GetValueOrDefault(member) + TimeSpan.FromDays(days[index]);
         }
 
         foreach (var member in Enumerable.Range(1, days.Length))
         {
-            cluster.Start(new MemberId(member));
+            cluster.StartMember(new MemberId(member));
         }
 
         cluster.RunUntil(() => !cluster.Leader.IsNone);
@@ -378,7 +384,7 @@ public sealed class MemberTests
 
     private static long GetClusterTimeMs(ThreeMemberCluster cluster)
     {
-        var callback = cluster.Submit(cluster.Leader, NextIdCommand);
+        var callback = cluster.SubmitCommand(cluster.Leader, NextIdCommand);
         cluster.RunUntil(() => callback.Result is not null);
         return cluster[cluster.Leader].State.TimeMs;
     }

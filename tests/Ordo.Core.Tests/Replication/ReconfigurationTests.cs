@@ -23,17 +23,17 @@ public sealed class ReconfigurationTests
         var (remaining, removed) = (Followers[0], Followers[1]);
         Assert.Contains(
             $"Member {remaining} was not seen",
-            GetRejectionReason(new MembershipChange.Remove(removed.Value)),
+            GetRejectionReason(new MembershipChange.RemoveMember(removed.Value)),
             StringComparison.Ordinal
         );
         SendHandshakeToLeader(remaining, FeatureLevel.Topics);
         Assert.Contains(
             $"Member {remaining} runs a version whose members cannot change",
-            GetRejectionReason(new MembershipChange.Remove(removed.Value)),
+            GetRejectionReason(new MembershipChange.RemoveMember(removed.Value)),
             StringComparison.Ordinal
         );
         SendHandshakeToLeader(remaining, FeatureLevel.MembershipChanges);
-        Assert.Null(RequestChange(new MembershipChange.Remove(removed.Value)).Failure);
+        Assert.Null(RequestChange(new MembershipChange.RemoveMember(removed.Value)).Failure);
         Assert.Equal(2, _cluster[_cluster.Leader].Configuration.Members.Count);
     }
 
@@ -46,15 +46,15 @@ public sealed class ReconfigurationTests
         _cluster.RunFor(2500);
         Assert.Contains(
             $"{unreachable} cannot be heard",
-            GetRejectionReason(new MembershipChange.Remove(Followers[1].Value)),
+            GetRejectionReason(new MembershipChange.RemoveMember(Followers[1].Value)),
             StringComparison.Ordinal
         );
         Assert.Contains(
             "is there with its directory",
-            GetRejectionReason(new MembershipChange.Replace(Followers[1].Value)),
+            GetRejectionReason(new MembershipChange.ReplaceMember(Followers[1].Value)),
             StringComparison.Ordinal
         );
-        Assert.Null(RequestChange(new MembershipChange.Replace(unreachable.Value)).Failure);
+        Assert.Null(RequestChange(new MembershipChange.ReplaceMember(unreachable.Value)).Failure);
         Assert.True(_cluster[_cluster.Leader].Configuration[unreachable.Value]!.IsWaitingToJoin);
     }
 
@@ -63,9 +63,9 @@ public sealed class ReconfigurationTests
     {
         Array.ForEach(Followers, other => SendHandshakeToLeader(other, FeatureLevel.MembershipChanges));
         var callback = new RecordingCallback();
-        _cluster.Post(
+        _cluster.EnqueueInput(
             _cluster.Follower,
-            new MembershipChangeInput(callback, new MembershipChange.Remove(1), Principal.System)
+            new MembershipChangeInput(callback, new MembershipChange.RemoveMember(1), Principal.System)
         );
         _cluster.RunUntil(() => callback.Failure is not null);
         Assert.Equal(
@@ -77,13 +77,13 @@ public sealed class ReconfigurationTests
         );
 
         var (first, second) = (new RecordingCallback(), new RecordingCallback());
-        _cluster.Post(
+        _cluster.EnqueueInput(
             _cluster.Leader,
-            new MembershipChangeInput(first, new MembershipChange.Remove(Followers[0].Value), Principal.System)
+            new MembershipChangeInput(first, new MembershipChange.RemoveMember(Followers[0].Value), Principal.System)
         );
-        _cluster.Post(
+        _cluster.EnqueueInput(
             _cluster.Leader,
-            new MembershipChangeInput(second, new MembershipChange.Remove(Followers[1].Value), Principal.System)
+            new MembershipChangeInput(second, new MembershipChange.RemoveMember(Followers[1].Value), Principal.System)
         );
         _cluster.RunUntil(() => first.Result is not null && second.Failure is not null);
         Assert.Contains(
@@ -99,9 +99,9 @@ public sealed class ReconfigurationTests
         Array.ForEach(Followers, other => SendHandshakeToLeader(other, FeatureLevel.MembershipChanges));
         var (leader, callback) = (_cluster.Leader, new RecordingCallback());
         _cluster.ShouldIntercept = _ => true; // Nothing arrives any more.
-        _cluster.Post(
+        _cluster.EnqueueInput(
             leader,
-            new MembershipChangeInput(callback, new MembershipChange.Remove(Followers[0].Value), Principal.System)
+            new MembershipChangeInput(callback, new MembershipChange.RemoveMember(Followers[0].Value), Principal.System)
         );
         _cluster.RunFor(5);
         _cluster.IsolatedMembers.Add(leader);
@@ -127,7 +127,7 @@ public sealed class ReconfigurationTests
     }
 
     private void SendHandshakeToLeader(MemberId member, int level, bool isCorrupt = false) =>
-        _cluster.Post(
+        _cluster.EnqueueInput(
             _cluster.Leader,
             new HandshakeInput(
                 new Handshake(
@@ -151,7 +151,7 @@ public sealed class ReconfigurationTests
     private RecordingCallback RequestChange(MembershipChange change)
     {
         var callback = new RecordingCallback();
-        _cluster.Post(_cluster.Leader, new MembershipChangeInput(callback, change, Principal.System));
+        _cluster.EnqueueInput(_cluster.Leader, new MembershipChangeInput(callback, change, Principal.System));
         _cluster.RunUntil(() => callback.Failure is not null || callback.Result is not null);
         return callback;
     }

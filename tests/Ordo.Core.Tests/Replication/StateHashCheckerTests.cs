@@ -38,7 +38,7 @@ public sealed class StateHashCheckerTests
     }
 
     [Fact]
-    public void Member_matching_a_majority_continues_until_the_matching_peer_is_removed()
+    public void Member_matching_a_quorum_continues_until_the_matching_peer_is_removed()
     {
         ReceiveHash(Member3, peerIndex: 1, _state.Hash, appliedIndex: 1);
         ReceiveHash(Member2, peerIndex: 1, DifferentHash, appliedIndex: 1);

@@ -19,7 +19,7 @@ internal sealed class RecordingCallback : ICommandCallback, IReadCallback
 
     public void OnFailed(in Failure failure) => Failure = failure;
 
-    public void Run(OrdoState state) => ReadPosition = state.Position;
+    public void ReadState(OrdoState state) => ReadPosition = state.Position;
 }
 
 /// <summary>
@@ -35,7 +35,10 @@ internal sealed class ThreeMemberCluster
 
     private readonly Guid _clusterId;
     private readonly IReadOnlyDictionary<MemberId, MemoryDisk> _disks;
-    private readonly Dictionary<MemberId, (Member Member, MemberStorage Storage, SnapshotJobs Snapshots)> _running = [];
+    private readonly Dictionary<
+        MemberId,
+        (Member Member, MemberStorage Storage, SnapshotJobs Snapshots)
+    > _runningMembers = [];
     private readonly long _snapshotIntervalBytes;
     private readonly Dictionary<MemberId, List<MemberInput>> _inputs = MemberIds.ToDictionary(
         id => id,
@@ -68,7 +71,7 @@ internal sealed class ThreeMemberCluster
         ClockSkews = MemberIds.ToDictionary(id => id, _ => clockSkew);
         foreach (var id in MemberIds)
         {
-            Start(id);
+            StartMember(id);
         }
     }
 
@@ -84,26 +87,28 @@ internal sealed class ThreeMemberCluster
     public Predicate<PeerMessage> ShouldIntercept { get; set; } = _ => false;
 
     /// <summary>The capacity with which a member starts next, where it is not the default.</summary>
-    public Dictionary<MemberId, Quotas> Capacities { get; } = [];
+    public Dictionary<MemberId, Quotas> QuotaCapacities { get; } = [];
 
     /// <summary>How many snapshots all members together have taken.</summary>
     public int SnapshotCount { get; private set; }
 
     public List<PeerMessage> InterceptedMessages { get; } = [];
 
-    public Member this[MemberId id] => _running[id].Member;
+    public Member this[MemberId id] => _runningMembers[id].Member;
 
     public MemberId Leader =>
-        _running.Keys.FirstOrDefault(id =>
-            !IsolatedMembers.Contains(id) && _running[id].Member.Raft.Role == RaftRole.Leader
+        _runningMembers.Keys.FirstOrDefault(id =>
+            !IsolatedMembers.Contains(id) && _runningMembers[id].Member.Raft.Role == RaftRole.Leader
         );
 
     public MemberId Follower =>
-        _running.Keys.First(id => !IsolatedMembers.Contains(id) && _running[id].Member.Raft.Role == RaftRole.Follower);
+        _runningMembers.Keys.First(id =>
+            !IsolatedMembers.Contains(id) && _runningMembers[id].Member.Raft.Role == RaftRole.Follower
+        );
 
     public ClusterConfiguration Configuration { get; }
 
-    public void Start(MemberId id)
+    public void StartMember(MemberId id)
     {
         var storage = MemberStorage.Open(_disks[id], new StorageIdentity(_clusterId, id), new WalOptions(), random: 0);
         while (!storage.PreallocateSpareSegment()) { }
@@ -121,12 +126,12 @@ internal sealed class ThreeMemberCluster
             },
             SnapshotIntervalBytes = _snapshotIntervalBytes,
             SnapshotCatchUpEntries = 10,
-            Capacity = Capacities.GetValueOrDefault(id, Quotas.Default),
+            QuotaCapacity = QuotaCapacities.GetValueOrDefault(id, Quotas.Default),
         };
-        _running[id] = (
+        _runningMembers[id] = (
             new Member(options, storage.RecoveredState, (ulong)id.Value, GetStepTime(id)),
             storage,
-            new SnapshotJobs(storage, storage.ReleaseUpTo, _inputs[id].Add)
+            new SnapshotJobs(storage, storage.ReleaseSegmentsUpTo, _inputs[id].Add)
         );
     }
 
@@ -139,14 +144,14 @@ internal sealed class ThreeMemberCluster
             StartUnixMs + (NowMicroseconds / 1000) + (long)ClockSkews.GetValueOrDefault(id).TotalMilliseconds
         );
 
-    public void Kill(MemberId id)
+    public void KillMember(MemberId id)
     {
-        _running.Remove(id);
+        _runningMembers.Remove(id);
         _inputs[id].Clear();
         _disks[id].SimulatePowerLoss(new SeededRandom(1));
     }
 
-    public RecordingCallback Submit(
+    public RecordingCallback SubmitCommand(
         MemberId id,
         Command command,
         SessionRequestId? session = null,
@@ -168,7 +173,7 @@ internal sealed class ThreeMemberCluster
         return callback;
     }
 
-    public RecordingCallback Read(MemberId id, bool local, int deadlineMs = 5000)
+    public RecordingCallback SubmitRead(MemberId id, bool local, int deadlineMs = 5000)
     {
         var callback = new RecordingCallback();
         _inputs[id]
@@ -176,7 +181,7 @@ internal sealed class ThreeMemberCluster
         return callback;
     }
 
-    public void Post(MemberId id, MemberInput input) => _inputs[id].Add(input);
+    public void EnqueueInput(MemberId id, MemberInput input) => _inputs[id].Add(input);
 
     public void RunUntil(Func<bool> condition, int timeoutMs = 20_000)
     {
@@ -184,7 +189,7 @@ internal sealed class ThreeMemberCluster
         {
             foreach (var id in MemberIds)
             {
-                Step(id);
+                StepMember(id);
             }
 
             if (condition())
@@ -202,9 +207,9 @@ internal sealed class ThreeMemberCluster
         RunUntil(() => NowMicroseconds >= end, milliseconds + 1000);
     }
 
-    private void Step(MemberId id)
+    private void StepMember(MemberId id)
     {
-        if (!_running.TryGetValue(id, out var running))
+        if (!_runningMembers.TryGetValue(id, out var running))
         {
             return;
         }
@@ -220,13 +225,13 @@ internal sealed class ThreeMemberCluster
             job();
         }
 
-        foreach (var (to, message) in effects.Messages)
+        foreach (var (to, message) in effects.MessagesToSend)
         {
             if (ShouldIntercept(message))
             {
                 InterceptedMessages.Add(message);
             }
-            else if (!IsolatedMembers.Contains(id) && !IsolatedMembers.Contains(to) && _running.ContainsKey(to))
+            else if (!IsolatedMembers.Contains(id) && !IsolatedMembers.Contains(to) && _runningMembers.ContainsKey(to))
             {
                 var writer = new ByteWriter();
                 MessageCodec.Write(writer, message);
@@ -234,9 +239,9 @@ internal sealed class ThreeMemberCluster
             }
         }
 
-        effects.Results.ForEach(completion => completion.Callback.OnCompleted(completion.Result));
+        effects.CommandResults.ForEach(completion => completion.Callback.OnCompleted(completion.Result));
         effects.CommandFailures.ForEach(completion => completion.Callback.OnFailed(completion.Failure));
-        effects.Reads.ForEach(callback => callback.Run(running.Member.State));
+        effects.ReadsToRun.ForEach(callback => callback.ReadState(running.Member.State));
         effects.ReadFailures.ForEach(completion => completion.Callback.OnFailed(completion.Failure));
     }
 
@@ -244,9 +249,10 @@ internal sealed class ThreeMemberCluster
     {
         if (effects.RecordToPersist is { } record && !MembersWithStalledDisk.Contains(id))
         {
-            Assert.True(storage.TryWrite(record));
+            Assert.True(storage.TryWriteRecord(record));
             storage.Flush();
-            _inputs[id].Add(new PersistedInput(record.Batch.PersistId, storage.FlushedRecord, storage.HasFreeSpace));
+            _inputs[id]
+                .Add(new PersistedInput(record.Batch.PersistId, storage.FlushedRecordNumber, storage.HasFreeSpace));
         }
     }
 }

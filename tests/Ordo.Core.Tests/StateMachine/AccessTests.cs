@@ -5,7 +5,7 @@ public sealed class AccessTests
 {
     private static readonly AccessRule[] AdminRules = [new(Permission.Admin, "")];
 
-    private readonly StateDriver _driver = new();
+    private readonly StateMachineDriver _driver = new();
 
     public AccessTests() => _driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.MembershipChanges));
 

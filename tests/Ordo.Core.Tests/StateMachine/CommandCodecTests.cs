@@ -31,7 +31,7 @@ public sealed class CommandCodecTests
         var random = new SeededRandom(seed);
         for (var round = 0; round < 20_000; round++)
         {
-            var bytes = CommandGenerators.Corrupt(random, Encode(CommandGenerators.NextEnvelope(random)));
+            var bytes = CommandGenerators.CorruptBytes(random, Encode(CommandGenerators.NextEnvelope(random)));
             if (CommandCodec.TryRead(bytes, out var decoded))
             {
                 Assert.True(
@@ -125,7 +125,7 @@ public sealed class CommandCodecTests
         Prop.ForAll(CommandGenerators.Envelopes.ToArbitrary(), envelope =>
                 EncodedCommand.TryRead(Encode(envelope), out var encoded)
                 && System.Text.Encoding.ASCII.GetString(encoded.TargetName)
-                    == CommandPermissions.GetRequired(envelope.Command).Name
+                    == CommandPermissions.GetRequiredPermissionAndTarget(envelope.Command).Name
             )
             .CheckWithTestSeed();
 
@@ -219,7 +219,7 @@ public sealed class CommandCodecTests
 
     [Fact]
     public void Rejects_a_command_longer_than_the_limit() =>
-        Assert.False(CommandCodec.TryRead(new byte[CommandCodec.MaxBytes + 1], out _));
+        Assert.False(CommandCodec.TryRead(new byte[CommandCodec.MaxCommandBytes + 1], out _));
 
     private static void AssertEncodeThrows(Origin origin, long timeMs, SessionRequestId? session, Command command) =>
         Assert.Throws<ArgumentException>(() => CommandCodec.Encode(new ByteWriter(), origin, timeMs, session, command));

@@ -34,7 +34,7 @@ internal static class CommandGenerators
     }
 
     /// <summary>Some bytes changed, cut or added; sometimes none.</summary>
-    public static byte[] Corrupt(SeededRandom random, byte[] bytes)
+    public static byte[] CorruptBytes(SeededRandom random, byte[] bytes)
     {
         var corrupted = bytes.ToList();
         for (var mutations = random.Next(4); mutations > 0; mutations--)
@@ -69,9 +69,9 @@ internal static class CommandGenerators
         {
             0 => new NextIdsCommand(
                 NextName(random),
-                (int)random.NextInRange(1, SequenceRules.MaxCount),
+                (int)random.NextInRange(1, SequenceRules.MaxIdsPerCommand),
                 random.NextBool(0.5),
-                random.NextBool(0.5) ? NextKey(random) : null
+                random.NextBool(0.5) ? NextIdempotencyKey(random) : null
             ),
             1 => new CreateSequenceCommand(
                 NextName(random),
@@ -144,7 +144,7 @@ internal static class CommandGenerators
             ),
             15 => new ReleaseFenceCommand(NextName(random))
             {
-                LastUsedNumbers = [.. Enumerable.Range(0, 1 + random.Next(3)).Select(_ => NextKey(random))],
+                LastUsedNumbers = [.. Enumerable.Range(0, 1 + random.Next(3)).Select(_ => NextIdempotencyKey(random))],
             },
             16 => new CreateRegisterCommand(
                 NextName(random),
@@ -163,10 +163,10 @@ internal static class CommandGenerators
             18 => new IssueNumbersCommand(
                 NextName(random),
                 PeriodRule.MinDate.AddDays(random.Next(36_000)),
-                1 + random.Next(RegisterCommand.MaxCount),
-                random.NextBool(0.5) ? NextKey(random) : null
+                1 + random.Next(RegisterCommand.MaxNumbersPerCommand),
+                random.NextBool(0.5) ? NextIdempotencyKey(random) : null
             ),
-            19 => new VoidNumberCommand(NextName(random), NextKey(random), "Papierstau, 2. Versuch: ©"),
+            19 => new VoidNumberCommand(NextName(random), NextIdempotencyKey(random), "Papierstau, 2. Versuch: ©"),
             20 => new ClosePeriodCommand(NextName(random), "2026", random.NextBool(0.5)),
             21 => new ArchiveNumbersCommand(NextName(random), random.NextBool(0.5) ? "" : "2026", random.NextUInt64()),
             22 => new SetQuotasCommand(
@@ -180,11 +180,11 @@ internal static class CommandGenerators
                         .Range(0, 1 + random.Next(5))
                         .Select(_ => new MessageContent(
                             NextBytes(random),
-                            random.NextBool(0.5) ? "" : NextKey(random)
+                            random.NextBool(0.5) ? "" : NextIdempotencyKey(random)
                         )),
                 ],
                 random.NextBool(0.5),
-                random.NextBool(0.5) ? NextKey(random) : null
+                random.NextBool(0.5) ? NextIdempotencyKey(random) : null
             ),
         };
 
@@ -199,7 +199,7 @@ internal static class CommandGenerators
     private static string NextName(SeededRandom random) =>
         NextText(random, SequenceName.MaxLength, () => NameCharacters[random.Next(NameCharacters.Length)]);
 
-    private static string NextKey(SeededRandom random) =>
+    private static string NextIdempotencyKey(SeededRandom random) =>
         NextText(random, IdempotencyKeyRules.MaxLength, () => (char)random.NextInRange('!', '~'));
 
     private static string NextText(SeededRandom random, int maxLength, Func<char> nextCharacter) =>

@@ -3,23 +3,23 @@ namespace Ordo.StateMachine.Tests;
 /// <summary>After a restore, every sequence and period stays fenced until a release covers it.</summary>
 public sealed class FenceTests
 {
-    private const string Fenced = nameof(CommandStatus.FencedAfterRestore);
+    private const string FencedStatusName = nameof(CommandStatus.FencedAfterRestore);
 
     private static readonly DateOnly September = new(2026, 9, 30);
     private static readonly DateOnly October = new(2026, 10, 31);
     private static readonly DateOnly November = new(2026, 11, 30);
     private static readonly DateOnly December = new(2026, 12, 1);
-    private static readonly ReleaseFenceCommand ReleaseAll = new("");
-    private static readonly ReleaseFenceCommand AllowNewNames = new("") { AllowNew = true };
+    private static readonly ReleaseFenceCommand ReleaseAllCommand = new("");
+    private static readonly ReleaseFenceCommand AllowNewNamesCommand = new("") { AllowNew = true };
 
-    private StateDriver _driver = new();
+    private StateMachineDriver _driver = new();
 
     public FenceTests()
     {
         Apply(new RaiseFeatureLevelCommand(FeatureLevel.Registers));
         Apply(CreateMonthlyRegister("inv"));
-        Issue(September);
-        Issue(October, key: "order-1");
+        IssueNumber(September);
+        IssueNumber(October, key: "order-1");
         _driver.NextIds("ids", 10);
     }
 
@@ -28,11 +28,14 @@ public sealed class FenceTests
     {
         RestoreFromBackup();
         ReleaseWithLastNumbers("INV-202612-001");
-        Assert.Equal([Fenced, Fenced, "INV-202612-002"], [Issue(October), Issue(November), Issue(December)]);
-        Assert.Equal("INV-202610-001", Issue(October, key: "order-1"));
+        Assert.Equal(
+            [FencedStatusName, FencedStatusName, "INV-202612-002"],
+            [IssueNumber(October), IssueNumber(November), IssueNumber(December)]
+        );
+        Assert.Equal("INV-202610-001", IssueNumber(October, key: "order-1"));
 
         ReleaseWithLastNumbers("INV-202611-000");
-        Assert.Equal("INV-202611-001", Issue(November));
+        Assert.Equal("INV-202611-001", IssueNumber(November));
     }
 
     [Theory]
@@ -51,7 +54,7 @@ public sealed class FenceTests
         Apply(new CreateSequenceCommand("ids"));
 
         Apply(new ReleaseFenceCommand("", SkipCount: 2));
-        Assert.Equal(Fenced, NextId("ids"));
+        Assert.Equal(FencedStatusName, NextId("ids"));
 
         Apply(new ReleaseFenceCommand("ids", LastUsedId: 12));
         Assert.Equal("13", NextId("ids"));
@@ -68,7 +71,7 @@ public sealed class FenceTests
             Apply(new ClosePeriodCommand("inv", period, IsClosed: false));
         }
 
-        Assert.Equal([Fenced, Fenced], [Issue(October), Issue(November)]);
+        Assert.Equal([FencedStatusName, FencedStatusName], [IssueNumber(October), IssueNumber(November)]);
     }
 
     [Fact]
@@ -78,11 +81,11 @@ public sealed class FenceTests
         Apply(new VoidNumberCommand("inv", "INV-202610-001", "paid elsewhere"));
         RestoreFromBackup();
         ReleaseWithLastNumbers("INV-202609-004", "INV-202610-001");
-        Assert.Equal(nameof(CommandStatus.PeriodClosed), Issue(September));
-        Assert.Equal(nameof(CommandStatus.NumberVoided), Issue(October, key: "order-1"));
+        Assert.Equal(nameof(CommandStatus.PeriodClosed), IssueNumber(September));
+        Assert.Equal(nameof(CommandStatus.NumberVoided), IssueNumber(October, key: "order-1"));
 
         Apply(new ClosePeriodCommand("inv", "2026-09", IsClosed: false));
-        Assert.Equal("INV-202609-005", Issue(September));
+        Assert.Equal("INV-202609-005", IssueNumber(September));
     }
 
     [Fact]
@@ -90,10 +93,10 @@ public sealed class FenceTests
     {
         RestoreFromBackup();
         Apply(new ReleaseFenceCommand("inv") { AllowNew = true });
-        Assert.Equal([Fenced, "INV-202612-001"], [Issue(October), Issue(December)]);
+        Assert.Equal([FencedStatusName, "INV-202612-001"], [IssueNumber(October), IssueNumber(December)]);
         Assert.Equal(CommandStatus.RegisterNotFound, Apply(new ReleaseFenceCommand("ids") { AllowNew = true }));
         Assert.Equal(CommandStatus.NotFound, Apply(new ReleaseFenceCommand("other") { AllowNew = true }));
-        Assert.Equal([Fenced, Fenced], [NextId("ids"), NextId("other")]);
+        Assert.Equal([FencedStatusName, FencedStatusName], [NextId("ids"), NextId("other")]);
     }
 
     [Fact]
@@ -106,12 +109,19 @@ public sealed class FenceTests
         Apply(new ReleaseFenceCommand("later") { LastUsedNumbers = ["INV-202612-007"] });
         Apply(new CreateSequenceCommand("declared"));
 
-        Apply(AllowNewNames);
+        Apply(AllowNewNamesCommand);
         Apply(CreateMonthlyRegister("new"));
         Apply(new CreateSequenceCommand("gone"));
-        Assert.Equal(["1", "1", "INV-202611-001"], [NextId("fresh"), NextId("declared"), Issue(November, "new")]);
-        Assert.All([NextId("ids"), NextId("gone"), Issue(October), Issue(November), Issue(November, "later")], result =>
-            Assert.Equal(Fenced, result)
+        Assert.Equal(["1", "1", "INV-202611-001"], [NextId("fresh"), NextId("declared"), IssueNumber(November, "new")]);
+        Assert.All(
+            [
+                NextId("ids"),
+                NextId("gone"),
+                IssueNumber(October),
+                IssueNumber(November),
+                IssueNumber(November, "later"),
+            ],
+            result => Assert.Equal(FencedStatusName, result)
         );
     }
 
@@ -122,7 +132,7 @@ public sealed class FenceTests
         Apply(new CreateSequenceCommand("declared"));
         Assert.Equal(CommandStatus.NotFound, Apply(new ReleaseFenceCommand("later", SkipCount: 100)));
         Apply(new ReleaseFenceCommand("", SkipCount: 100));
-        Assert.Equal(["111", Fenced, Fenced], [NextId("ids"), NextId("later"), NextId("declared")]);
+        Assert.Equal(["111", FencedStatusName, FencedStatusName], [NextId("ids"), NextId("later"), NextId("declared")]);
     }
 
     [Fact]
@@ -145,13 +155,13 @@ public sealed class FenceTests
         ReleaseWithLastNumbers("INV-202610-003");
 
         RestoreFromBackup();
-        Assert.Equal([Fenced, Fenced], [NextId("stated"), Issue(October)]);
+        Assert.Equal([FencedStatusName, FencedStatusName], [NextId("stated"), IssueNumber(October)]);
         Apply(new ReleaseFenceCommand("", SkipCount: skipCount));
         Apply(new ReleaseFenceCommand("", SkipCount: skipCount));
         Assert.Equal($"{6 + skipCount}", NextId("stated"));
-        Assert.Equal(skipCount == 0 ? "INV-202610-004" : Fenced, Issue(October));
-        Assert.All([NextId("ids"), NextId("unknown"), Issue(September), Issue(November)], result =>
-            Assert.Equal(Fenced, result)
+        Assert.Equal(skipCount == 0 ? "INV-202610-004" : FencedStatusName, IssueNumber(October));
+        Assert.All([NextId("ids"), NextId("unknown"), IssueNumber(September), IssueNumber(November)], result =>
+            Assert.Equal(FencedStatusName, result)
         );
 
         Apply(new ReleaseFenceCommand("ids", LastUsedId: 20));
@@ -169,7 +179,10 @@ public sealed class FenceTests
         Apply(new ReleaseFenceCommand("inv") { AllowNew = true }); // Only its known periods stay fenced.
         RestoreFromBackup();
         Assert.Equal(CommandStatus.FencedAfterRestore, Apply(new ReleaseFenceCommand(name, SkipCount: skipCount)));
-        Assert.Equal([Fenced, Fenced, Fenced], [NextId("ids"), NextId("unknown"), Issue(October)]);
+        Assert.Equal(
+            [FencedStatusName, FencedStatusName, FencedStatusName],
+            [NextId("ids"), NextId("unknown"), IssueNumber(October)]
+        );
     }
 
     [Fact]
@@ -186,8 +199,8 @@ public sealed class FenceTests
             Assert.Equal(CommandStatus.ConfigurationMismatch, Apply(new ReleaseFenceCommand(name) { NeverUsed = true }))
         );
         ReleaseWithLastNumbers("INV-202611-000");
-        Assert.Equal(["1", "1", Fenced], [NextId("unused"), NextId("unknown"), NextId("ids")]);
-        Assert.Equal(["INV-202611-001", "INV-202611-001"], [Issue(November, "empty"), Issue(November)]);
+        Assert.Equal(["1", "1", FencedStatusName], [NextId("unused"), NextId("unknown"), NextId("ids")]);
+        Assert.Equal(["INV-202611-001", "INV-202611-001"], [IssueNumber(November, "empty"), IssueNumber(November)]);
     }
 
     [Theory]
@@ -197,27 +210,27 @@ public sealed class FenceTests
     {
         RestoreFromBackup();
         Apply(new ReleaseFenceCommand("dig", LastUsedId: 2026003));
-        Apply(AllowNewNames);
+        Apply(AllowNewNamesCommand);
         if (restoresAgain)
         {
             RestoreFromBackup();
-            Apply(ReleaseAll);
+            Apply(ReleaseAllCommand);
         }
 
         Apply(new RemoveSequenceCommand("dig"));
         Apply(new CreateRegisterCommand("dig", "{yyyy}{id:000}", new PeriodRule(PeriodKind.Year)));
-        Apply(ReleaseAll);
-        Assert.Equal(Fenced, Issue(December, "dig"));
+        Apply(ReleaseAllCommand);
+        Assert.Equal(FencedStatusName, IssueNumber(December, "dig"));
 
         Apply(new ReleaseFenceCommand("dig", LastUsedId: 2026003));
-        Assert.Equal("2026004", Issue(December, "dig"));
+        Assert.Equal("2026004", IssueNumber(December, "dig"));
     }
 
     [Fact]
     public void Recreating_a_sequence_does_not_lift_a_fence()
     {
         RestoreFromBackup();
-        Apply(AllowNewNames);
+        Apply(AllowNewNamesCommand);
         Apply(new ReleaseFenceCommand("inv") { AllowNew = true });
         ReleaseWithLastNumbers("INV-202601-002"); // January begins on the same day as the year below.
         Apply(new ArchiveNumbersCommand("inv", "", _driver.State.Position));
@@ -226,9 +239,9 @@ public sealed class FenceTests
 
         Apply(new CreateRegisterCommand("inv", "INV-{yyyy}-{id}", new PeriodRule(PeriodKind.Year)));
         Apply(new CreateSequenceCommand("ids"));
-        Assert.Equal([Fenced, Fenced], [Issue(October), NextId("ids")]);
+        Assert.Equal([FencedStatusName, FencedStatusName], [IssueNumber(October), NextId("ids")]);
         ReleaseWithLastNumbers("INV-2026-9");
-        Assert.Equal("INV-2026-10", Issue(October));
+        Assert.Equal("INV-2026-10", IssueNumber(October));
     }
 
     [Theory]
@@ -240,7 +253,7 @@ public sealed class FenceTests
         RestoreFromBackup();
         Assert.Equal(status, Apply(new ReleaseFenceCommand("ids", LastUsedId: lastUsedId)));
         Apply(new CreateSequenceCommand("ids"));
-        Assert.Equal(Fenced, NextId("ids"));
+        Assert.Equal(FencedStatusName, NextId("ids"));
 
         Apply(new ReleaseFenceCommand("ids", LastUsedId: lastUsedId));
         Assert.Equal($"{lastUsedId + 1}", NextId("ids"));
@@ -254,10 +267,10 @@ public sealed class FenceTests
         Assert.Equal(CommandStatus.NumberNotFound, Apply(newFormat));
         ReleaseWithLastNumbers("INV-202611-002");
         Apply(new SetFormatCommand("inv", "RE-{yyyy}{MM}-{id:000}"));
-        Assert.Equal(Fenced, Issue(December));
+        Assert.Equal(FencedStatusName, IssueNumber(December));
 
         Assert.Equal(CommandStatus.Ok, Apply(newFormat));
-        Assert.Equal(["INV-202611-003", "RE-202612-006"], [Issue(November), Issue(December)]);
+        Assert.Equal(["INV-202611-003", "RE-202612-006"], [IssueNumber(November), IssueNumber(December)]);
     }
 
     [Fact]
@@ -266,9 +279,9 @@ public sealed class FenceTests
         RestoreFromBackup();
         ReleaseWithLastNumbers("INV-202610-001");
         Apply(new ReleaseFenceCommand("ids"));
-        Apply(ReleaseAll);
+        Apply(ReleaseAllCommand);
         Assert.True(_driver.State.Sequences.Fences.IsEmpty);
-        Assert.Equal("INV-202611-001", Issue(November));
+        Assert.Equal("INV-202611-001", IssueNumber(November));
     }
 
     [Fact]
@@ -276,7 +289,7 @@ public sealed class FenceTests
     {
         var state = new OrdoState(new StateLimits { MaxSequences = 4 });
         state.ResetForRestore([1, 2, 3], 1_800_000_000_000);
-        var driver = new StateDriver(state);
+        var driver = new StateMachineDriver(state);
         CommandStatus CreateReleaseAndRemove(int number)
         {
             driver.Apply(new CreateSequenceCommand($"s{number}"));
@@ -288,7 +301,7 @@ public sealed class FenceTests
         Assert.All(Enumerable.Range(1, 8), number => Assert.Equal(CommandStatus.Ok, CreateReleaseAndRemove(number)));
         Assert.Equal(CommandStatus.SequenceQuotaExceeded, CreateReleaseAndRemove(9));
 
-        driver.Apply(AllowNewNames);
+        driver.Apply(AllowNewNamesCommand);
         Assert.Equal(CommandStatus.Ok, CreateReleaseAndRemove(10));
     }
 
@@ -299,14 +312,14 @@ public sealed class FenceTests
     {
         var state = SnapshotHelpers.Load(_driver.State.ToSnapshotBytes());
         state.ResetForRestore([1, 2, 3], 1_800_000_000_000);
-        _driver = new StateDriver(state);
+        _driver = new StateMachineDriver(state);
     }
 
     /// <summary>Applies a command, and continues from a snapshot of the result.</summary>
     private CommandStatus Apply(Command command)
     {
         var status = _driver.Apply(command).Status;
-        _driver = new StateDriver(SnapshotHelpers.Load(_driver.State.ToSnapshotBytes()));
+        _driver = new StateMachineDriver(SnapshotHelpers.Load(_driver.State.ToSnapshotBytes()));
         return status;
     }
 
@@ -314,10 +327,12 @@ public sealed class FenceTests
         Assert.Equal(CommandStatus.Ok, Apply(new ReleaseFenceCommand("inv") { LastUsedNumbers = lastNumbers }));
 
     /// <summary>Returns the printed number, or the status of the rejection.</summary>
-    private string Issue(DateOnly date, string name = "inv", string? key = null)
+    private string IssueNumber(DateOnly date, string name = "inv", string? key = null)
     {
         var result = _driver.Apply(new IssueNumbersCommand(name, date, IdempotencyKey: key));
-        return result.Status == CommandStatus.Ok ? result.Template!.Format(result.FirstValue) : $"{result.Status}";
+        return result.Status == CommandStatus.Ok
+            ? result.NumberTemplate!.Format(result.FirstValue)
+            : $"{result.Status}";
     }
 
     private string NextId(string name)

@@ -4,14 +4,14 @@ public sealed class IdempotencyKeyTests
 {
     private static readonly StateLimits SmallLimits = new() { MaxIdempotencyKeys = 5, MaxKeysExpiredPerCommand = 2 };
 
-    private readonly StateDriver _driver = new();
+    private readonly StateMachineDriver _driver = new();
 
     [Fact]
     public void Retry_with_the_same_key_returns_the_stored_result()
     {
         var first = _driver.NextIds(count: 3, key: "k");
         _driver.NextIds();
-        _driver.TimeMs += StateDriver.HourMs;
+        _driver.TimeMs += StateMachineDriver.HourMs;
 
         var retry = _driver.NextIds(count: 3, key: "k");
 
@@ -50,11 +50,11 @@ public sealed class IdempotencyKeyTests
     public void Key_expires_after_exactly_7_days_of_log_time()
     {
         var expiresAtMs = _driver.NextIds(key: "k").KeyExpiresAtMs;
-        Assert.Equal(_driver.TimeMs + (7 * StateDriver.DayMs), expiresAtMs);
+        Assert.Equal(_driver.TimeMs + (7 * StateMachineDriver.DayMs), expiresAtMs);
 
         _driver.TimeMs = expiresAtMs - 1;
         Assert.True(_driver.NextIds(key: "k").IsReplayed);
-        Assert.True(_driver.State.Sequences.TryGetKey("a", "k", _driver.State.TimeMs, out _));
+        Assert.True(_driver.State.Sequences.TryGetIdempotencyKeyInfo("a", "k", _driver.State.TimeMs, out _));
 
         _driver.TimeMs = expiresAtMs;
         Assert.Equal((2, false), (_driver.NextIds(key: "k").FirstValue, _driver.NextIds().IsReplayed));
@@ -75,18 +75,18 @@ public sealed class IdempotencyKeyTests
     public void Changed_retention_applies_only_to_new_keys()
     {
         var earlierExpiryMs = _driver.NextIds(key: "before").KeyExpiresAtMs;
-        var result = _driver.Apply(new SetKeyRetentionCommand("a", 30 * StateDriver.DayMs));
+        var result = _driver.Apply(new SetKeyRetentionCommand("a", 30 * StateMachineDriver.DayMs));
         var laterExpiryMs = _driver.NextIds(key: "after").KeyExpiresAtMs;
 
         Assert.Equal(
-            (CommandStatus.Ok, 1, 1, 1, 30 * StateDriver.DayMs),
-            (result.Status, result.SequenceStart, result.Step, result.LastValue, result.KeyRetentionMs)
+            (CommandStatus.Ok, 1, 1, 1, 30 * StateMachineDriver.DayMs),
+            (result.Status, result.SequenceStart, result.SequenceStep, result.LastValue, result.KeyRetentionMs)
         );
         Assert.Equal(
-            (_driver.TimeMs + (7 * StateDriver.DayMs), _driver.TimeMs + (30 * StateDriver.DayMs)),
+            (_driver.TimeMs + (7 * StateMachineDriver.DayMs), _driver.TimeMs + (30 * StateMachineDriver.DayMs)),
             (earlierExpiryMs, laterExpiryMs)
         );
-        Assert.Equal(30 * StateDriver.DayMs, _driver.GetSequence().KeyRetentionMs);
+        Assert.Equal(30 * StateMachineDriver.DayMs, _driver.GetSequence().KeyRetentionMs);
         Assert.Equal(CommandStatus.NotFound, _driver.Apply(new SetKeyRetentionCommand("b", 1000)).Status);
     }
 
@@ -112,15 +112,15 @@ public sealed class IdempotencyKeyTests
         _driver.Apply(new CreateSequenceCommand("a", Start: 10, Step: 5));
         var expiresAtMs = _driver.NextIds(count: 3, key: "k").KeyExpiresAtMs;
 
-        Assert.True(_driver.State.Sequences.TryGetKey("a", "k", _driver.State.TimeMs, out var info));
+        Assert.True(_driver.State.Sequences.TryGetIdempotencyKeyInfo("a", "k", _driver.State.TimeMs, out var info));
         Assert.Equal(new IdempotencyKeyInfo(10, 20, 5, expiresAtMs), info);
-        Assert.False(_driver.State.Sequences.TryGetKey("a", "other", _driver.State.TimeMs, out _));
-        Assert.False(_driver.State.Sequences.TryGetKey("b", "k", _driver.State.TimeMs, out _));
-        Assert.False(_driver.State.Sequences.TryGetKey("a", "no key", _driver.State.TimeMs, out _));
+        Assert.False(_driver.State.Sequences.TryGetIdempotencyKeyInfo("a", "other", _driver.State.TimeMs, out _));
+        Assert.False(_driver.State.Sequences.TryGetIdempotencyKeyInfo("b", "k", _driver.State.TimeMs, out _));
+        Assert.False(_driver.State.Sequences.TryGetIdempotencyKeyInfo("a", "no key", _driver.State.TimeMs, out _));
 
         _driver.TimeMs = expiresAtMs;
         _driver.NextIds("b");
-        Assert.False(_driver.State.Sequences.TryGetKey("a", "k", _driver.State.TimeMs, out _));
+        Assert.False(_driver.State.Sequences.TryGetIdempotencyKeyInfo("a", "k", _driver.State.TimeMs, out _));
     }
 
     [Fact]
@@ -165,7 +165,7 @@ public sealed class IdempotencyKeyTests
     public void Full_table_accepts_new_keys_once_a_key_expires()
     {
         var driver = CreateDriverWithFullKeyTable();
-        driver.TimeMs += 7 * StateDriver.DayMs;
+        driver.TimeMs += 7 * StateMachineDriver.DayMs;
         Assert.Equal(CommandStatus.Ok, driver.NextIds(key: "new").Status);
     }
 
@@ -173,11 +173,11 @@ public sealed class IdempotencyKeyTests
     public void Expired_keys_are_swept_incrementally_but_reusable_at_once()
     {
         var driver = CreateDriverWithFullKeyTable();
-        driver.TimeMs += 7 * StateDriver.DayMs;
+        driver.TimeMs += 7 * StateMachineDriver.DayMs;
 
         Assert.False(driver.NextIds(key: "k4").IsReplayed);
         Assert.Equal(5 - 2 + 1, driver.State.IdempotencyKeyCount);
-        Assert.False(driver.State.Sequences.TryGetKey("a", "k3", driver.State.TimeMs, out _));
+        Assert.False(driver.State.Sequences.TryGetIdempotencyKeyInfo("a", "k3", driver.State.TimeMs, out _));
 
         driver.NextIds();
         driver.NextIds();
@@ -185,9 +185,9 @@ public sealed class IdempotencyKeyTests
         Assert.True(driver.NextIds(key: "k4").IsReplayed);
     }
 
-    private static StateDriver CreateDriverWithFullKeyTable()
+    private static StateMachineDriver CreateDriverWithFullKeyTable()
     {
-        var driver = new StateDriver(SmallLimits);
+        var driver = new StateMachineDriver(SmallLimits);
         for (var i = 0; i < SmallLimits.MaxIdempotencyKeys; i++)
         {
             driver.NextIds(key: "k" + i);

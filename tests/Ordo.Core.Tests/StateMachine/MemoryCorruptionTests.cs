@@ -66,7 +66,7 @@ public sealed class MemoryCorruptionTests
     {
         var driver = CreatePopulatedDriver();
         FlipBit<IdempotencyRecord>(driver, 0, bit: 8 * 3);
-        driver.TimeMs += 40 * StateDriver.DayMs;
+        driver.TimeMs += 40 * StateMachineDriver.DayMs;
         driver.NextIds("a");
         Assert.Equal(0, driver.State.IdempotencyKeyCount);
         Assert.Throws<StateCorruptException>(driver.State.CreateSnapshot().Verify);
@@ -110,9 +110,9 @@ public sealed class MemoryCorruptionTests
         Assert.NotEqual(intact.State.Hash.ChainHash, corrupt.State.Hash.ChainHash);
     }
 
-    private static StateDriver CreatePopulatedDriver()
+    private static StateMachineDriver CreatePopulatedDriver()
     {
-        var driver = new StateDriver();
+        var driver = new StateMachineDriver();
         driver.NextIds("a", count: 7, key: "k");
         driver.NextIds("b", count: 3, key: "l");
         driver.Apply(new NextIdsCommand("a"), new SessionRequestId(driver.OpenSession(), 1, 1));
@@ -139,7 +139,7 @@ public sealed class MemoryCorruptionTests
         return driver;
     }
 
-    private static void FlipBit<TRecord>(StateDriver driver, int index, int bit) =>
+    private static void FlipBit<TRecord>(StateMachineDriver driver, int index, int bit) =>
         StateRecordFinder
             .FindAll(driver.State)
             .Where(record => record.Type == typeof(TRecord))

@@ -4,69 +4,72 @@ namespace Ordo.StateMachine.Tests;
 public sealed class PrincipalTests
 {
     private static readonly AccessRule[] AdminRules = [new(Permission.Admin, "")];
-    private static readonly NextIdsCommand NextIds = new("shop.ids");
+    private static readonly NextIdsCommand SampleNextIdsCommand = new("shop.ids");
 
-    private readonly StateDriver _driver = new();
+    private readonly StateMachineDriver _driver = new();
 
     public PrincipalTests() => _driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.MaxSupported));
 
     [Fact]
     public void Anonymous_commands_are_rejected_once_there_is_a_user()
     {
-        Assert.Equal(CommandStatus.Ok, GetStatus(Principal.Anonymous, new OpenSessionCommand()));
-        _driver.Grant("root", Permission.Admin);
+        Assert.Equal(CommandStatus.Ok, ApplyAndGetStatus(Principal.Anonymous, new OpenSessionCommand()));
+        _driver.GrantPermission("root", Permission.Admin);
 
-        Assert.Equal(CommandStatus.Unauthenticated, GetStatus(Principal.Anonymous, NextIds));
-        Assert.Equal(CommandStatus.Ok, GetStatus(Principal.System, NextIds));
+        Assert.Equal(CommandStatus.Unauthenticated, ApplyAndGetStatus(Principal.Anonymous, SampleNextIdsCommand));
+        Assert.Equal(CommandStatus.Ok, ApplyAndGetStatus(Principal.System, SampleNextIdsCommand));
     }
 
     [Fact]
     public void A_revoked_admin_cannot_create_a_user_even_after_the_name_is_recreated()
     {
-        _driver.Grant("root", Permission.Admin);
-        var revokedAdmin = _driver.Grant("fired", Permission.Admin);
+        _driver.GrantPermission("root", Permission.Admin);
+        var revokedAdmin = _driver.GrantPermission("fired", Permission.Admin);
         var backdoor = new SetAccessCommand("backdoor", new byte[32], AdminRules);
 
-        _driver.Revoke("fired");
-        Assert.Equal(CommandStatus.Unauthenticated, GetStatus(revokedAdmin.TokenPrincipal, backdoor));
+        _driver.RevokeUser("fired");
+        Assert.Equal(CommandStatus.Unauthenticated, ApplyAndGetStatus(revokedAdmin.TokenPrincipal, backdoor));
 
-        _driver.Grant("fired", Permission.Admin);
-        Assert.Equal(CommandStatus.Unauthenticated, GetStatus(revokedAdmin.TokenPrincipal, backdoor));
-        Assert.Equal(CommandStatus.Unauthenticated, GetStatus(revokedAdmin.CertificatePrincipal, backdoor));
+        _driver.GrantPermission("fired", Permission.Admin);
+        Assert.Equal(CommandStatus.Unauthenticated, ApplyAndGetStatus(revokedAdmin.TokenPrincipal, backdoor));
+        Assert.Equal(CommandStatus.Unauthenticated, ApplyAndGetStatus(revokedAdmin.CertificatePrincipal, backdoor));
     }
 
     [Fact]
     public void A_replaced_token_is_rejected_but_new_permissions_keep_the_token()
     {
-        _driver.Grant("root", Permission.Admin);
-        var originalUser = _driver.Grant("shop", Permission.Write, "shop.");
-        _driver.Grant("shop", Permission.Read, "shop.");
-        Assert.Equal(CommandStatus.Forbidden, GetStatus(originalUser.TokenPrincipal, NextIds));
+        _driver.GrantPermission("root", Permission.Admin);
+        var originalUser = _driver.GrantPermission("shop", Permission.Write, "shop.");
+        _driver.GrantPermission("shop", Permission.Read, "shop.");
+        Assert.Equal(CommandStatus.Forbidden, ApplyAndGetStatus(originalUser.TokenPrincipal, SampleNextIdsCommand));
 
         _driver.Apply(new SetAccessCommand("shop", new byte[32], originalUser.Rules));
-        Assert.Equal(CommandStatus.Unauthenticated, GetStatus(originalUser.TokenPrincipal, NextIds));
-        Assert.Equal(CommandStatus.Ok, GetStatus(originalUser.CertificatePrincipal, NextIds));
+        Assert.Equal(
+            CommandStatus.Unauthenticated,
+            ApplyAndGetStatus(originalUser.TokenPrincipal, SampleNextIdsCommand)
+        );
+        Assert.Equal(CommandStatus.Ok, ApplyAndGetStatus(originalUser.CertificatePrincipal, SampleNextIdsCommand));
     }
 
     [Fact]
     public void A_recreated_name_accepts_only_certificates_newer_than_its_revocation()
     {
-        _driver.Grant("root", Permission.Admin);
-        Assert.Equal(0, _driver.Grant("shop", Permission.Read).CertificateCutoffMs);
+        _driver.GrantPermission("root", Permission.Admin);
+        Assert.Equal(0, _driver.GrantPermission("shop", Permission.Read).CertificatesValidAfterMs);
         _driver.WallClockMs = 5000;
-        _driver.Revoke("shop");
+        _driver.RevokeUser("shop");
 
-        var restarted = new StateDriver(SnapshotHelpers.Load(_driver.State.ToSnapshotBytes()));
+        var restarted = new StateMachineDriver(SnapshotHelpers.Load(_driver.State.ToSnapshotBytes()));
 
-        Assert.Equal(5000, restarted.Grant("shop", Permission.Read).CertificateCutoffMs);
-        Assert.Equal(0, restarted.Grant("other", Permission.Read).CertificateCutoffMs);
+        Assert.Equal(5000, restarted.GrantPermission("shop", Permission.Read).CertificatesValidAfterMs);
+        Assert.Equal(0, restarted.GrantPermission("other", Permission.Read).CertificatesValidAfterMs);
     }
 
     [Fact]
     public void An_evicted_revocation_still_applies_to_its_name()
     {
-        var revocations = new RevocationTable(new ContentHash());
-        for (var number = 1; number <= RevocationTable.MaxNames + 1; number++)
+        var revocations = new UserRevocationTable(new ContentHash());
+        for (var number = 1; number <= UserRevocationTable.MaxNames + 1; number++)
         {
             revocations.Add($"user{number}", timeMs: number);
         }
@@ -78,45 +81,45 @@ public sealed class PrincipalTests
     [Fact]
     public void A_session_belongs_to_its_user_and_ends_on_revocation()
     {
-        _driver.Grant("root", Permission.Admin);
-        var shop = _driver.Grant("shop", Permission.Write).TokenPrincipal;
-        var other = _driver.Grant("other", Permission.Write).TokenPrincipal;
+        _driver.GrantPermission("root", Permission.Admin);
+        var shop = _driver.GrantPermission("shop", Permission.Write).TokenPrincipal;
+        var other = _driver.GrantPermission("other", Permission.Write).TokenPrincipal;
         var id = _driver.ApplyAs(shop, new OpenSessionCommand()).SessionId;
         var request = new SessionRequestId(id, 1, 1);
-        _driver.ApplyAs(shop, NextIds, request);
+        _driver.ApplyAs(shop, SampleNextIdsCommand, request);
 
-        Assert.Equal(CommandStatus.SessionNotFound, _driver.ApplyAs(other, NextIds, request).Status);
+        Assert.Equal(CommandStatus.SessionNotFound, _driver.ApplyAs(other, SampleNextIdsCommand, request).Status);
         Assert.Equal(
             CommandStatus.SessionNotFound,
-            _driver.ApplyAs(other, NextIds, new SessionRequestId(id, 9, 9)).Status
+            _driver.ApplyAs(other, SampleNextIdsCommand, new SessionRequestId(id, 9, 9)).Status
         );
-        Assert.Equal(CommandStatus.SessionNotFound, GetStatus(other, new CloseSessionCommand(id)));
-        Assert.False(_driver.State.TryFindResult(request, NextIds, other, out _));
-        Assert.True(_driver.State.TryFindResult(request, NextIds, shop, out _));
-        Assert.True(_driver.ApplyAs(shop, NextIds, request).IsReplayed);
+        Assert.Equal(CommandStatus.SessionNotFound, ApplyAndGetStatus(other, new CloseSessionCommand(id)));
+        Assert.False(_driver.State.TryFindStoredResult(request, SampleNextIdsCommand, other, out _));
+        Assert.True(_driver.State.TryFindStoredResult(request, SampleNextIdsCommand, shop, out _));
+        Assert.True(_driver.ApplyAs(shop, SampleNextIdsCommand, request).IsReplayed);
 
-        _driver.Revoke("shop");
+        _driver.RevokeUser("shop");
         Assert.Equal(0, _driver.State.Sessions.Count);
     }
 
     [Fact]
-    public void A_revoked_user_does_not_get_a_keyed_result_from_a_snapshot()
+    public void Revoked_user_cannot_look_up_a_stored_result_by_idempotency_key()
     {
-        _driver.Grant("root", Permission.Admin);
-        var shop = _driver.Grant("shop", Permission.Write).TokenPrincipal;
-        var keyedCommand = NextIds with { IdempotencyKey = "order-1" };
+        _driver.GrantPermission("root", Permission.Admin);
+        var shop = _driver.GrantPermission("shop", Permission.Write).TokenPrincipal;
+        var keyedCommand = SampleNextIdsCommand with { IdempotencyKey = "order-1" };
         _driver.Apply(keyedCommand);
-        _driver.Revoke("shop");
+        _driver.RevokeUser("shop");
 
-        Assert.False(_driver.State.TryFindResult(session: null, keyedCommand, shop, out _));
+        Assert.False(_driver.State.TryFindStoredResult(session: null, keyedCommand, shop, out _));
     }
 
     [Fact]
-    public void A_writer_can_declare_what_exists_but_cannot_create_or_change_it()
+    public void Write_permission_allows_redeclaring_but_not_creating_or_changing()
     {
-        _driver.Grant("root", Permission.Admin);
-        var writer = _driver.Grant("shop", Permission.Write, "shop.").TokenPrincipal;
-        var reader = _driver.Grant("auditor", Permission.Read, "shop.").TokenPrincipal;
+        _driver.GrantPermission("root", Permission.Admin);
+        var writer = _driver.GrantPermission("shop", Permission.Write, "shop.").TokenPrincipal;
+        var reader = _driver.GrantPermission("auditor", Permission.Read, "shop.").TokenPrincipal;
         var topic = new SetTopicCommand("shop.events", new TopicRetention(MaxMessages: 5));
         Command[] declarations =
         [
@@ -127,29 +130,30 @@ public sealed class PrincipalTests
 
         foreach (var declaration in declarations)
         {
-            Assert.Equal(CommandStatus.Forbidden, GetStatus(writer, declaration));
+            Assert.Equal(CommandStatus.Forbidden, ApplyAndGetStatus(writer, declaration));
             _driver.Apply(declaration);
-            Assert.Equal(CommandStatus.Ok, GetStatus(writer, declaration));
-            Assert.Equal(CommandStatus.Forbidden, GetStatus(reader, declaration));
+            Assert.Equal(CommandStatus.Ok, ApplyAndGetStatus(writer, declaration));
+            Assert.Equal(CommandStatus.Forbidden, ApplyAndGetStatus(reader, declaration));
         }
 
         Assert.Equal(
             CommandStatus.ConfigurationMismatch,
-            GetStatus(writer, new CreateSequenceCommand("shop.ids", Start: 1))
+            ApplyAndGetStatus(writer, new CreateSequenceCommand("shop.ids", Start: 1))
         );
-        Assert.Equal(CommandStatus.Forbidden, GetStatus(writer, topic with { IsUpdate = true }));
+        Assert.Equal(CommandStatus.Forbidden, ApplyAndGetStatus(writer, topic with { IsUpdate = true }));
     }
 
     [Fact]
     public void A_writer_can_create_the_topic_of_a_replica_within_its_prefix()
     {
-        _driver.Grant("root", Permission.Admin);
-        var writer = _driver.Grant("shop", Permission.Write, "shop.").TokenPrincipal;
+        _driver.GrantPermission("root", Permission.Admin);
+        var writer = _driver.GrantPermission("shop", Permission.Write, "shop.").TokenPrincipal;
         var retention = new TopicRetention(MaxMessages: 5, RequireCheckpoint: true);
 
-        Assert.Equal(CommandStatus.Ok, GetStatus(writer, new SetTopicCommand("shop.stock", retention)));
-        Assert.Equal(CommandStatus.Forbidden, GetStatus(writer, new SetTopicCommand("bank.stock", retention)));
+        Assert.Equal(CommandStatus.Ok, ApplyAndGetStatus(writer, new SetTopicCommand("shop.stock", retention)));
+        Assert.Equal(CommandStatus.Forbidden, ApplyAndGetStatus(writer, new SetTopicCommand("bank.stock", retention)));
     }
 
-    private CommandStatus GetStatus(Principal principal, Command command) => _driver.ApplyAs(principal, command).Status;
+    private CommandStatus ApplyAndGetStatus(Principal principal, Command command) =>
+        _driver.ApplyAs(principal, command).Status;
 }

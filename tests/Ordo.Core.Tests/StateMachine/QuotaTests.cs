@@ -6,23 +6,23 @@ namespace Ordo.StateMachine.Tests;
 /// <summary>The quotas of the cluster and of each user.</summary>
 public sealed class QuotaTests
 {
-    private static readonly Quotas SmallQuotas = new(TopicBytes: 400_000, TableBytes: 2_000_000);
-    private static readonly DateOnly Date = new(2026, 1, 1);
+    private static readonly Quotas SmallQuotas = new(MaxTopicBytes: 400_000, MaxTableBytes: 2_000_000);
+    private static readonly DateOnly IssueDate = new(2026, 1, 1);
 
-    private readonly StateDriver _driver = new();
+    private readonly StateMachineDriver _driver = new();
 
     public QuotaTests()
     {
         _driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.MaxSupported));
         _driver.Apply(new SetQuotasCommand(SmallQuotas));
-        _driver.Grant("root", Permission.Admin);
+        _driver.GrantPermission("root", Permission.Admin);
         _driver.Apply(new CreateRegisterCommand("daily", "{yyyy}{MM}{dd}-{id}", new PeriodRule(PeriodKind.Day)));
         _driver.Apply(new CreateRegisterCommand("invoices", "R{id}", new PeriodRule(PeriodKind.None)));
-        _driver.Apply(new IssueNumbersCommand("invoices", Date, Count: 1000));
+        _driver.Apply(new IssueNumbersCommand("invoices", IssueDate, Count: 1000));
         _driver.Apply(CreatePublishCommand("events", bytes: 1));
     }
 
-    public static TheoryData<string> FloodNames => [.. FloodCommands.Keys];
+    public static TheoryData<string> FloodScenarioNames => [.. FloodCommands.Keys];
 
     /// <summary>
     /// Ways in which a writer can use up a resource. Each function returns the command with a given number.
@@ -36,8 +36,8 @@ public sealed class QuotaTests
                 IdempotencyKey: $"{n:D200}"
             )),
             ["keys"] = (QuotaResource.Keys, n => new NextIdsCommand("ids", IdempotencyKey: $"{n:D36}")),
-            ["numbers"] = (QuotaResource.Registers, _ => new IssueNumbersCommand("invoices", Date, Count: 10)),
-            ["periods"] = (QuotaResource.Registers, n => new IssueNumbersCommand("daily", Date.AddDays(n))),
+            ["numbers"] = (QuotaResource.Registers, _ => new IssueNumbersCommand("invoices", IssueDate, Count: 10)),
+            ["periods"] = (QuotaResource.Registers, n => new IssueNumbersCommand("daily", IssueDate.AddDays(n))),
             ["voids"] = (QuotaResource.Registers, n => new VoidNumberCommand(
                 "invoices",
                 $"R{n}",
@@ -52,12 +52,12 @@ public sealed class QuotaTests
         };
 
     [Theory]
-    [MemberData(nameof(FloodNames))]
+    [MemberData(nameof(FloodScenarioNames))]
     public void A_user_who_exhausts_a_quota_does_not_block_another_user(string flood)
     {
         var (resource, command) = FloodCommands[flood];
-        var greedy = _driver.Grant("greedy", Permission.Write);
-        var modest = _driver.Grant("modest", Permission.Write);
+        var greedy = _driver.GrantPermission("greedy", Permission.Write);
+        var modest = _driver.GrantPermission("modest", Permission.Write);
 
         var (number, rejection) = FloodUntilRejected(greedy.TokenPrincipal, command);
 
@@ -66,29 +66,29 @@ public sealed class QuotaTests
         Assert.InRange(quotas.GetUsage(resource, greedy).Bytes, 1, quotas.GetLimit(resource).Bytes / 3);
         Assert.Equal(CommandStatus.Ok, _driver.ApplyAs(modest.TokenPrincipal, command(number)).Status);
 
-        var restarted = new StateDriver(SnapshotHelpers.Load(_driver.State.ToSnapshotBytes()));
+        var restarted = new StateMachineDriver(SnapshotHelpers.Load(_driver.State.ToSnapshotBytes()));
         Assert.Equal(rejection, restarted.ApplyAs(greedy.TokenPrincipal, command(number + 1)));
     }
 
     [Theory]
-    [MemberData(nameof(FloodNames))]
+    [MemberData(nameof(FloodScenarioNames))]
     public void Size_estimate_is_close_to_actual_memory_at_full_quota(string flood)
     {
-        var (heapBefore, estimateBefore) = (MeasureHeapBytes(_driver.State), _driver.State.Quotas.TotalBytes);
+        var (heapBefore, estimateBefore) = (MeasureHeapBytes(_driver.State), _driver.State.Quotas.TotalUsedBytes);
 
         Assert.False(FloodUntilRejected(Principal.System, FloodCommands[flood].Command).Rejection.IsUserQuotaExceeded);
 
         // A state that was loaded from a snapshot has no temporary buffers, but shares no strings.
         var heap = MeasureHeapBytes(SnapshotHelpers.Load(_driver.State.ToSnapshotBytes())) - heapBefore;
-        var estimate = _driver.State.Quotas.TotalBytes - estimateBefore;
+        var estimate = _driver.State.Quotas.TotalUsedBytes - estimateBefore;
         Assert.InRange((double)heap / estimate, 0.25, 1.4);
     }
 
     [Fact]
     public void Stored_responses_count_against_the_owner_of_the_session()
     {
-        var greedy = _driver.Grant("greedy", Permission.Write, quotaPercent: 1).TokenPrincipal;
-        var modest = _driver.Grant("modest", Permission.Write).TokenPrincipal;
+        var greedy = _driver.GrantPermission("greedy", Permission.Write, quotaPercent: 1).TokenPrincipal;
+        var modest = _driver.GrantPermission("modest", Permission.Write).TokenPrincipal;
         var session = _driver.ApplyAs(greedy, new OpenSessionCommand()).SessionId;
         var results = Enumerable
             .Range(1, 100)
@@ -103,7 +103,7 @@ public sealed class QuotaTests
     [Fact]
     public void A_writer_at_its_quota_can_keep_publishing_to_a_topic_with_retention()
     {
-        var writer = _driver.Grant("writer", Permission.Write).TokenPrincipal;
+        var writer = _driver.GrantPermission("writer", Permission.Write).TokenPrincipal;
         _driver.Apply(new SetTopicCommand("ring", new TopicRetention(MaxMessages: 9)));
 
         for (var round = 0; round < 100; round++)
@@ -113,12 +113,12 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void Periods_that_a_release_creates_count_against_the_quota()
+    public void Periods_created_by_a_fence_release_count_against_the_quota()
     {
-        var admin = _driver.Grant("tenant", Permission.Admin, "daily").TokenPrincipal;
+        var admin = _driver.GrantPermission("tenant", Permission.Admin, "daily").TokenPrincipal;
         FloodUntilRejected(admin, n => new ReleaseFenceCommand("daily")
         {
-            LastUsedNumbers = [$"{Date.AddDays(n):yyyyMMdd}-0"],
+            LastUsedNumbers = [$"{IssueDate.AddDays(n):yyyyMMdd}-0"],
         });
         Assert.InRange(_driver.State.Quotas.GetFractionUsed(QuotaResource.Registers), 0.2, 0.4);
     }
@@ -126,7 +126,7 @@ public sealed class QuotaTests
     [Fact]
     public void A_user_over_its_share_does_not_trim_the_messages_of_others()
     {
-        var writer = _driver.Grant("writer", Permission.Write, quotaPercent: 1).TokenPrincipal;
+        var writer = _driver.GrantPermission("writer", Permission.Write, quotaPercent: 1).TokenPrincipal;
         _driver.Apply(new CheckpointPartCommand("events", UploadId: 1, PartIndex: 0, default));
         _driver.Apply(new SealCheckpointCommand("events", UploadId: 1, PartCount: 1, Offset: 1));
 
@@ -135,12 +135,12 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void User_cannot_evict_the_removed_names_of_another_user()
+    public void User_cannot_evict_the_sequence_tombstones_of_another_user()
     {
-        var driver = new StateDriver(new StateLimits { MaxSequences = 8 });
+        var driver = new StateMachineDriver(new StateLimits { MaxSequences = 8 });
         driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.MaxSupported));
-        driver.Grant("root", Permission.Admin);
-        var tenant = driver.Grant("tenant", Permission.Admin, "t.").TokenPrincipal;
+        driver.GrantPermission("root", Permission.Admin);
+        var tenant = driver.GrantPermission("tenant", Permission.Admin, "t.").TokenPrincipal;
         driver.NextIds("invoices");
         driver.Apply(new RemoveSequenceCommand("invoices"));
 
@@ -162,7 +162,7 @@ public sealed class QuotaTests
         FloodUntilRejected(Principal.System, FloodCommands["messages"].Command);
 
         _driver.Apply(new SetTopicCommand("events", new TopicRetention(MaxMessages: 1), IsUpdate: true));
-        _driver.TimeMs += 8 * StateDriver.DayMs;
+        _driver.TimeMs += 8 * StateMachineDriver.DayMs;
         while (_driver.State.IdempotencyKeyCount > 0)
         {
             _driver.NextIds("ids");
@@ -172,10 +172,10 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void A_new_token_keeps_the_share_of_the_user()
+    public void Replacing_a_token_keeps_the_quota_share_of_the_user()
     {
-        _driver.Grant("shop", Permission.Write, quotaPercent: 60);
-        Assert.Equal(60, _driver.Grant("shop", Permission.Write).EffectiveQuotaPercent);
+        _driver.GrantPermission("shop", Permission.Write, quotaPercent: 60);
+        Assert.Equal(60, _driver.GrantPermission("shop", Permission.Write).EffectiveQuotaPercent);
     }
 
     [Fact]
@@ -183,10 +183,10 @@ public sealed class QuotaTests
     {
         _driver.NextIds("ids", key: "first");
         _driver.Apply(new SetQuotasCommand(new Quotas(0, long.MaxValue >> 30), OnlyIfLower: true));
-        Assert.Equal(SmallQuotas with { TopicBytes = 0 }, _driver.State.Quotas.Current);
+        Assert.Equal(SmallQuotas with { MaxTopicBytes = 0 }, _driver.State.Quotas.CurrentQuotas);
         _driver.Apply(new SetQuotasCommand(default));
 
-        var restarted = new StateDriver(SnapshotHelpers.Load(_driver.State.ToSnapshotBytes()));
+        var restarted = new StateMachineDriver(SnapshotHelpers.Load(_driver.State.ToSnapshotBytes()));
 
         Assert.Equal(CommandStatus.KeyQuotaExceeded, restarted.NextIds("ids", key: "second").Status);
         Assert.True(restarted.NextIds("ids", key: "first").IsReplayed);
@@ -200,12 +200,12 @@ public sealed class QuotaTests
         var random = new SeededRandom((ulong)seed);
         AccessUser[] users =
         [
-            _driver.Grant("a", Permission.Admin),
-            _driver.Grant("b", Permission.Admin, quotaPercent: 2),
+            _driver.GrantPermission("a", Permission.Admin),
+            _driver.GrantPermission("b", Permission.Admin, quotaPercent: 2),
         ];
         for (var step = 1; step <= 3000; step++)
         {
-            _driver.TimeMs += random.NextBool(0.01) ? 4 * StateDriver.DayMs : 1;
+            _driver.TimeMs += random.NextBool(0.01) ? 4 * StateMachineDriver.DayMs : 1;
             _driver.ApplyAs(users[random.Next(2)].TokenPrincipal, CreateRandomCommand(random));
             if (step % 100 == 0)
             {
@@ -230,8 +230,8 @@ public sealed class QuotaTests
     [InlineData(16_384, 256, 640)]
     public void The_quotas_follow_the_documented_sizing_rule(long heapMiB, long topicMiB, long tableMiB)
     {
-        var quotas = Quotas.ForMemory(heapMiB << 20, Quotas.Default.TopicBytes);
-        Assert.Equal((topicMiB, tableMiB), (quotas.TopicBytes >> 20, quotas.TableBytes >> 20));
+        var quotas = Quotas.FromAvailableMemory(heapMiB << 20, Quotas.Default.MaxTopicBytes);
+        Assert.Equal((topicMiB, tableMiB), (quotas.MaxTopicBytes >> 20, quotas.MaxTableBytes >> 20));
     }
 
     private static PublishCommand CreatePublishCommand(string topic, int bytes) =>
@@ -291,7 +291,7 @@ public sealed class QuotaTests
             0 => new CreateRegisterCommand(name, "{yyyy}-{id}", new PeriodRule(PeriodKind.Year)),
             1 => new RemoveSequenceCommand(name),
             2 => new NextIdsCommand(name, CreateIfMissing: random.NextBool(0.2), IdempotencyKey: key),
-            3 or 4 => new IssueNumbersCommand(name, Date.AddYears(random.Next(3)), 1 + random.Next(3), key),
+            3 or 4 => new IssueNumbersCommand(name, IssueDate.AddYears(random.Next(3)), 1 + random.Next(3), key),
             5 => new VoidNumberCommand(name, $"2026-{1 + random.Next(5)}", "mistake"),
             6 => new ArchiveNumbersCommand(name, "", _driver.State.Position),
             7 => new SetFormatCommand(name, random.NextBool(0.5) ? "A{yyyy}/{id}" : "BB{yyyy}/{id}"),

@@ -9,9 +9,9 @@ namespace Ordo.StateMachine.Tests;
 internal sealed class RandomWorkload(ulong seed, bool topicsOnly = false)
 {
     private readonly SeededRandom _random = new(seed);
-    private readonly Dictionary<MemberId, (ulong Incarnation, ulong Number)> _lastSent = [];
-    private readonly List<ulong> _sessions = [1];
-    private readonly List<CommandEnvelope> _history = [];
+    private readonly Dictionary<MemberId, (ulong Incarnation, ulong Number)> _lastSentByMember = [];
+    private readonly List<ulong> _sessionIds = [1];
+    private readonly List<CommandEnvelope> _commandHistory = [];
     private readonly ByteWriter _writer = new();
     private readonly TopicWorkload _topicWorkload = new(seed);
     private long _timeMs = 1_700_000_000_000;
@@ -32,9 +32,9 @@ internal sealed class RandomWorkload(ulong seed, bool topicsOnly = false)
 
     public string NextName() => ((char)('a' + _random.Next(6))).ToString();
 
-    public string NextKey() => ((char)('k' + _random.Next(8))).ToString();
+    public string NextIdempotencyKey() => ((char)('k' + _random.Next(8))).ToString();
 
-    public ulong NextSessionId() => _sessions[^(1 + _random.Next(Math.Min(_sessions.Count, 6)))];
+    public ulong NextSessionId() => _sessionIds[^(1 + _random.Next(Math.Min(_sessionIds.Count, 6)))];
 
     public ulong NextRequestNumber() => (ulong)_random.NextInRange(1, 30);
 
@@ -42,8 +42,8 @@ internal sealed class RandomWorkload(ulong seed, bool topicsOnly = false)
     {
         _timeMs += NextTimeStepMs();
         var retry =
-            _history.Count > 0 && _random.NextBool(0.2)
-                ? _history[^(1 + _random.Next(Math.Min(_history.Count, 40)))]
+            _commandHistory.Count > 0 && _random.NextBool(0.2)
+                ? _commandHistory[^(1 + _random.Next(Math.Min(_commandHistory.Count, 40)))]
                 : null;
         var command = retry?.Command ?? NextCommand();
         var session = retry is not null ? retry.Session : NextSessionRequestId();
@@ -54,7 +54,7 @@ internal sealed class RandomWorkload(ulong seed, bool topicsOnly = false)
             command,
             command.RequiredFeatureLevel > FeatureLevel.Initial ? _topicWorkload.NextWallClockMs() : 0
         );
-        _history.Add(envelope);
+        _commandHistory.Add(envelope);
         return envelope;
     }
 
@@ -75,14 +75,14 @@ internal sealed class RandomWorkload(ulong seed, bool topicsOnly = false)
     }
 
     /// <summary>Tells what came of a command, so that later ones can use the session it opened.</summary>
-    public void Observe(CommandResult result)
+    public void ObserveResult(CommandResult result)
     {
         if (result.SessionId != 0)
         {
-            _sessions.Add(result.SessionId);
+            _sessionIds.Add(result.SessionId);
         }
 
-        _topicWorkload.Observe(_history[^1].Command, result);
+        _topicWorkload.ObserveResult(_commandHistory[^1].Command, result);
     }
 
     private long NextTimeStepMs() =>
@@ -91,15 +91,15 @@ internal sealed class RandomWorkload(ulong seed, bool topicsOnly = false)
             < 60 => _random.NextInRange(0, 20),
             < 85 => _random.NextInRange(0, 2000),
             < 90 => -_random.NextInRange(0, 5000),
-            < 97 => _random.NextInRange(0, StateDriver.HourMs),
-            < 99 => _random.NextInRange(StateDriver.HourMs, StateDriver.DayMs),
-            _ => (7 * StateDriver.DayMs) + 1,
+            < 97 => _random.NextInRange(0, StateMachineDriver.HourMs),
+            < 99 => _random.NextInRange(StateMachineDriver.HourMs, StateMachineDriver.DayMs),
+            _ => (7 * StateMachineDriver.DayMs) + 1,
         };
 
     private Origin NextOrigin()
     {
         var member = new MemberId(1 + _random.Next(3));
-        var (incarnation, number) = _lastSent.GetValueOrDefault(member, (1UL, 0UL));
+        var (incarnation, number) = _lastSentByMember.GetValueOrDefault(member, (1UL, 0UL));
         switch (_random.Next(40))
         {
             case 0:
@@ -118,7 +118,7 @@ internal sealed class RandomWorkload(ulong seed, bool topicsOnly = false)
                 break;
         }
 
-        _lastSent[member] = (incarnation, number + 1);
+        _lastSentByMember[member] = (incarnation, number + 1);
         return new Origin(member, incarnation, number + 1);
     }
 
@@ -153,7 +153,7 @@ internal sealed class RandomWorkload(ulong seed, bool topicsOnly = false)
                     NextName(),
                     1 + _random.Next(3),
                     _random.NextBool(0.8),
-                    _random.NextBool(0.7) ? NextKey() : null
+                    _random.NextBool(0.7) ? NextIdempotencyKey() : null
                 ),
             };
 }

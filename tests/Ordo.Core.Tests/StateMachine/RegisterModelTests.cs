@@ -14,25 +14,26 @@ public sealed class RegisterModelTests
 
     [Theory]
     [MemberData(nameof(RandomSeeds))]
-    public void Every_number_is_issued_once_and_accounted_for(ulong seed) => new Scenario(new SeededRandom(seed)).Run();
+    public void Every_number_is_issued_once_and_accounted_for(ulong seed) =>
+        new RegisterModelScenario(new SeededRandom(seed)).Run();
 
     private sealed class IssuedNumber(string text, int year, DateOnly date, string? key)
     {
         public string Text { get; } = text;
         public int Year { get; } = year;
         public DateOnly Date { get; } = date;
-        public string? Key { get; } = key;
+        public string? IdempotencyKey { get; } = key;
         public string? VoidReason { get; set; }
         public string? ArchiveMarker { get; set; }
     }
 
-    private sealed class Scenario(SeededRandom random)
+    private sealed class RegisterModelScenario(SeededRandom random)
     {
-        private readonly List<IssuedNumber> _issued = [];
+        private readonly List<IssuedNumber> _issuedNumbers = [];
         private readonly HashSet<int> _closedYears = [];
         private readonly Dictionary<int, DateOnly> _lastDateByYear = []; // What the predecessor of the next number of a year is dated.
         private readonly bool _isChronological = random.NextBool(0.5);
-        private StateDriver _driver = new();
+        private StateMachineDriver _driver = new();
 
         public void Run()
         {
@@ -53,42 +54,47 @@ public sealed class RegisterModelTests
                         VoidNumber();
                         break;
                     case 1 when random.NextBool(0.3):
-                        Archive();
+                        ArchiveNumbers();
                         break;
                     case 2 when random.NextBool(0.3):
                         CloseOrReopenPeriod();
                         break;
                     case 3 when random.NextBool(0.5):
-                        Restart();
+                        RestartFromSnapshot();
                         break;
                     default:
-                        Issue();
+                        IssueNumbers();
                         break;
                 }
             }
 
-            Restart();
-            var unarchived = _issued
+            RestartFromSnapshot();
+            var unarchived = _issuedNumbers
                 .Where(number => number.ArchiveMarker is null)
                 .OrderBy(number => number.Year)
                 .ThenBy(number => number.Text, StringComparer.Ordinal)
                 .ToList();
             Assert.Equal(
-                unarchived.Select(number => (number.Text, (DateOnly?)number.Date, number.Key ?? "", number.VoidReason)),
+                unarchived.Select(number =>
+                    (number.Text, (DateOnly?)number.Date, number.IdempotencyKey ?? "", number.VoidReason)
+                ),
                 RegisterTests
                     .ReadAllNumbers(_driver.State, RegisterName)
-                    .Select(number => (number.Text, number.Date, number.IdempotencyKey, number.VoidReason))
+                    .Select(number => (number.FormattedNumber, number.Date, number.IdempotencyKey, number.VoidReason))
             );
-            Assert.Equal(unarchived.Count, _driver.State.Registers.NumberCount);
+            Assert.Equal(unarchived.Count, _driver.State.Registers.RetainedNumberCount);
         }
 
-        private void Issue()
+        private void IssueNumbers()
         {
             var date = new DateOnly(2026, 1, 1).AddDays(random.Next(900));
             var year = date.Month >= 7 ? date.Year : date.Year - 1;
             var (key, count) = (random.NextBool(0.7) ? $"k{random.Next(60)}" : null, 1 + random.Next(3));
             var result = _driver.Apply(new IssueNumbersCommand(RegisterName, date, count, key));
-            if (key is not null && _issued.Where(number => number.Key == key).ToList() is { Count: > 0 } issuedForKey)
+            if (
+                key is not null
+                && _issuedNumbers.Where(number => number.IdempotencyKey == key).ToList() is { Count: > 0 } issuedForKey
+            )
             {
                 var expected =
                     issuedForKey.Count != count ? CommandStatus.IdempotencyKeyReused
@@ -108,27 +114,29 @@ public sealed class RegisterModelTests
                 return;
             }
 
-            var issuedInYear = _issued.Where(number => number.Year == year).ToList();
+            var issuedInYear = _issuedNumbers.Where(number => number.Year == year).ToList();
             var effectiveDate =
                 _isChronological && _lastDateByYear.GetValueOrDefault(year) > date ? _lastDateByYear[year] : date;
             Assert.Equal(
                 Enumerable.Range(issuedInYear.Count + 1, count).Select(id => $"INV-{year}-{id:000}"),
                 FormatNumbers(result)
             );
-            Assert.Equal((CommandStatus.Ok, effectiveDate), (result.Status, result.Template!.Date));
+            Assert.Equal((CommandStatus.Ok, effectiveDate), (result.Status, result.NumberTemplate!.Date));
             _lastDateByYear[year] =
                 _lastDateByYear.GetValueOrDefault(year) > effectiveDate ? _lastDateByYear[year] : effectiveDate;
-            _issued.AddRange(FormatNumbers(result).Select(text => new IssuedNumber(text, year, effectiveDate, key)));
+            _issuedNumbers.AddRange(
+                FormatNumbers(result).Select(text => new IssuedNumber(text, year, effectiveDate, key))
+            );
         }
 
         private void VoidNumber()
         {
-            if (_issued.Count == 0)
+            if (_issuedNumbers.Count == 0)
             {
                 return;
             }
 
-            var number = _issued[random.Next(_issued.Count)];
+            var number = _issuedNumbers[random.Next(_issuedNumbers.Count)];
             var result = _driver.Apply(new VoidNumberCommand(RegisterName, number.Text, "reason"));
             Assert.Equal(
                 number.ArchiveMarker is not null ? CommandStatus.NumberArchived
@@ -139,7 +147,7 @@ public sealed class RegisterModelTests
             if (result.Status == CommandStatus.Ok)
             {
                 number.VoidReason = "reason";
-                var predecessor = _issued.LastOrDefault(other =>
+                var predecessor = _issuedNumbers.LastOrDefault(other =>
                     other.Year == number.Year && (other.VoidReason is null || other.ArchiveMarker is not null)
                 );
                 _lastDateByYear[number.Year] =
@@ -150,17 +158,17 @@ public sealed class RegisterModelTests
         }
 
         /// <summary>Reads the register, lets something happen, and has removed what was read.</summary>
-        private void Archive()
+        private void ArchiveNumbers()
         {
             var (position, exported) = (
                 _driver.State.Position,
-                RegisterTests.ReadAllNumbers(_driver.State, RegisterName).ToDictionary(number => number.Text)
+                RegisterTests.ReadAllNumbers(_driver.State, RegisterName).ToDictionary(number => number.FormattedNumber)
             );
             for (var interleavedCommands = random.Next(3); interleavedCommands > 0; interleavedCommands--)
             {
                 if (random.NextBool(0.5))
                 {
-                    Issue();
+                    IssueNumbers();
                 }
                 else
                 {
@@ -169,13 +177,13 @@ public sealed class RegisterModelTests
             }
 
             var result = _driver.Apply(new ArchiveNumbersCommand(RegisterName, "", position));
-            var changed = _issued.Any(number =>
+            var changed = _issuedNumbers.Any(number =>
                 number.VoidReason is not null
                 && exported.TryGetValue(number.Text, out var exportedNumber)
                 && exportedNumber.VoidReason is null
             );
             Assert.Equal(changed ? CommandStatus.RegisterChanged : CommandStatus.Ok, result.Status);
-            foreach (var number in _issued.Where(number => !changed && exported.ContainsKey(number.Text)))
+            foreach (var number in _issuedNumbers.Where(number => !changed && exported.ContainsKey(number.Text)))
             {
                 Assert.Equal(number.VoidReason, exported[number.Text].VoidReason); // Nothing is lost: the archive has it.
                 number.ArchiveMarker = "written";
@@ -193,16 +201,16 @@ public sealed class RegisterModelTests
             );
         }
 
-        private void Restart()
+        private void RestartFromSnapshot()
         {
             var loaded = SnapshotHelpers.Load(_driver.State.ToSnapshotBytes());
             Assert.Equal(_driver.State.Hash, loaded.Hash);
-            _driver = new StateDriver(loaded);
+            _driver = new StateMachineDriver(loaded);
         }
 
         private static IEnumerable<string> FormatNumbers(CommandResult result) =>
             Enumerable
                 .Range(0, (int)(result.LastValue - result.FirstValue + 1))
-                .Select(index => result.Template!.Format(result.FirstValue + index));
+                .Select(index => result.NumberTemplate!.Format(result.FirstValue + index));
     }
 }

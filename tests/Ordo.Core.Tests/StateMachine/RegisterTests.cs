@@ -6,7 +6,7 @@ public sealed class RegisterTests
     private static readonly DateOnly NewYearsEve = new(2026, 12, 31);
     private static readonly DateOnly NewYearsDay = new(2027, 1, 1);
 
-    private readonly StateDriver _driver = new();
+    private readonly StateMachineDriver _driver = new();
 
     public RegisterTests()
     {
@@ -19,9 +19,11 @@ public sealed class RegisterTests
     {
         Assert.Equal(
             ["INV-2026-00001", "INV-2027-00001", "INV-2026-00002", "INV-2027-00002"],
-            new[] { NewYearsEve, NewYearsDay, NewYearsEve, NewYearsDay }.Select(date => FormatNumber(Issue(date)))
+            new[] { NewYearsEve, NewYearsDay, NewYearsEve, NewYearsDay }.Select(date =>
+                FormatNumber(IssueNumbers(date))
+            )
         );
-        Assert.Equal(["INV-2026-00003", "INV-2026-00004"], FormatNumbers(Issue(NewYearsEve, count: 2)));
+        Assert.Equal(["INV-2026-00003", "INV-2026-00004"], FormatNumbers(IssueNumbers(NewYearsEve, count: 2)));
     }
 
     [Theory]
@@ -29,8 +31,8 @@ public sealed class RegisterTests
     [InlineData(true)]
     public void A_new_format_applies_whether_or_not_the_register_was_read(bool isRead)
     {
-        Issue(NewYearsEve.AddDays(-1));
-        Issue(NewYearsEve);
+        IssueNumbers(NewYearsEve.AddDays(-1));
+        IssueNumbers(NewYearsEve);
         VoidNumber("INV-2026-00001");
         VoidNumber("INV-2026-00002");
         Assert.Equal(CommandStatus.Ok, _driver.Apply(new SetFormatCommand("invoices", "B-{yyyy}-{id:000}")).Status);
@@ -39,67 +41,70 @@ public sealed class RegisterTests
             ReadInvoices();
         }
 
-        Assert.Equal("B-2026-003", FormatNumber(Issue(NewYearsEve)));
+        Assert.Equal("B-2026-003", FormatNumber(IssueNumbers(NewYearsEve)));
     }
 
     [Fact]
     public void Retry_with_the_same_key_returns_the_first_result_for_any_date()
     {
-        var first = Issue(NewYearsEve, key: "order-1");
-        var retry = Issue(NewYearsDay, key: "order-1");
+        var first = IssueNumbers(NewYearsEve, key: "order-1");
+        var retry = IssueNumbers(NewYearsDay, key: "order-1");
         Assert.Equal(first, retry with { IsReplayedByKey = false });
         Assert.True(retry.IsReplayedByKey);
-        Assert.Equal(CommandStatus.IdempotencyKeyReused, Issue(NewYearsEve, key: "order-1", count: 2).Status);
+        Assert.Equal(CommandStatus.IdempotencyKeyReused, IssueNumbers(NewYearsEve, key: "order-1", count: 2).Status);
     }
 
     [Fact]
     public void Chronological_numbers_are_never_dated_before_their_predecessor()
     {
         CreateRegister("receipts", chronological: true);
-        Assert.Equal(NewYearsEve, Issue(NewYearsEve, "receipts").Template!.Date);
-        Assert.Equal(NewYearsEve, Issue(NewYearsEve.AddDays(-3), "receipts").Template!.Date);
-        Assert.Equal(NewYearsDay, Issue(NewYearsDay, "receipts").Template!.Date);
-        Assert.Equal("INV-2026-00003", FormatNumber(Issue(NewYearsEve.AddDays(-3), "receipts"))); // Its predecessor is of the same year.
-        Assert.Equal(NewYearsEve.AddDays(-3), Issue(NewYearsEve.AddDays(-3)).Template!.Date);
+        Assert.Equal(NewYearsEve, IssueNumbers(NewYearsEve, "receipts").NumberTemplate!.Date);
+        Assert.Equal(NewYearsEve, IssueNumbers(NewYearsEve.AddDays(-3), "receipts").NumberTemplate!.Date);
+        Assert.Equal(NewYearsDay, IssueNumbers(NewYearsDay, "receipts").NumberTemplate!.Date);
+        Assert.Equal("INV-2026-00003", FormatNumber(IssueNumbers(NewYearsEve.AddDays(-3), "receipts"))); // Its predecessor is of the same year.
+        Assert.Equal(NewYearsEve.AddDays(-3), IssueNumbers(NewYearsEve.AddDays(-3)).NumberTemplate!.Date);
     }
 
     [Fact]
     public void Closed_period_rejects_new_numbers_and_reports_when_it_was_closed()
     {
-        Issue(NewYearsEve, key: "before");
+        IssueNumbers(NewYearsEve, key: "before");
         _driver.WallClockMs = 5000;
         Assert.Equal(CommandStatus.Ok, _driver.Apply(new ClosePeriodCommand("invoices", "2026")).Status);
-        var rejected = Issue(NewYearsEve);
+        var rejected = IssueNumbers(NewYearsEve);
         Assert.Equal((CommandStatus.PeriodClosed, 5000), (rejected.Status, rejected.KeyExpiresAtMs));
-        Assert.Equal(CommandStatus.Ok, Issue(NewYearsEve, key: "before").Status); // It has its number.
-        Assert.Equal("INV-2027-00001", FormatNumber(Issue(NewYearsDay)));
+        Assert.Equal(CommandStatus.Ok, IssueNumbers(NewYearsEve, key: "before").Status); // It has its number.
+        Assert.Equal("INV-2027-00001", FormatNumber(IssueNumbers(NewYearsDay)));
         _driver.Apply(new ClosePeriodCommand("invoices", "2026", IsClosed: false));
-        Assert.Equal("INV-2026-00002", FormatNumber(Issue(NewYearsEve)));
+        Assert.Equal("INV-2026-00002", FormatNumber(IssueNumbers(NewYearsEve)));
         Assert.Equal(CommandStatus.PeriodNotFound, _driver.Apply(new ClosePeriodCommand("invoices", "2026-12")).Status);
     }
 
     [Fact]
     public void Changed_format_applies_from_the_next_period()
     {
-        Issue(NewYearsEve);
+        IssueNumbers(NewYearsEve);
         Assert.Equal(CommandStatus.Ok, _driver.Apply(new SetFormatCommand("invoices", "RE-{yyyy}-{id}")).Status);
         Assert.Equal(
             ["INV-2026-00002", "RE-2027-1"],
-            new[] { NewYearsEve, NewYearsDay }.Select(date => FormatNumber(Issue(date)))
+            new[] { NewYearsEve, NewYearsDay }.Select(date => FormatNumber(IssueNumbers(date)))
         );
         Assert.Equal(
             CommandStatus.FormatConflict,
             _driver.Apply(new SetFormatCommand("invoices", "RE-{id}-{yyyy}")).Status
         );
         Assert.Equal(CommandStatus.InvalidFormat, _driver.Apply(new SetFormatCommand("invoices", "RE-{id}")).Status);
-        Assert.Equal(["", "2027"], _driver.State.Registers.Describe("invoices")!.Formats.Select(format => format.From));
+        Assert.Equal(
+            ["", "2027"],
+            _driver.State.Registers.DescribeRegister("invoices")!.Formats.Select(format => format.From)
+        );
     }
 
     [Fact]
     public void Changed_format_applies_immediately_to_an_empty_register()
     {
         _driver.Apply(new SetFormatCommand("invoices", "RE-{yyyy}-{id}"));
-        Assert.Equal("RE-2026-1", FormatNumber(Issue(NewYearsEve)));
+        Assert.Equal("RE-2026-1", FormatNumber(IssueNumbers(NewYearsEve)));
     }
 
     [Fact]
@@ -115,53 +120,53 @@ public sealed class RegisterTests
         );
         Assert.Equal(
             ["INV-2026-01236", "INV-2027-00001"],
-            new[] { NewYearsEve, NewYearsDay }.Select(date => FormatNumber(Issue(date, "moved")))
+            new[] { NewYearsEve, NewYearsDay }.Select(date => FormatNumber(IssueNumbers(date, "moved")))
         );
     }
 
     [Fact]
     public void Voided_number_is_never_reissued_even_to_a_retry()
     {
-        Issue(NewYearsEve, key: "order-1");
+        IssueNumbers(NewYearsEve, key: "order-1");
         var session = _driver.OpenSession();
         var command = new IssueNumbersCommand("invoices", NewYearsEve);
         _driver.Apply(command, new SessionRequestId(session, 1, 1));
         Assert.Equal("INV-2026-00001", FormatNumber(VoidNumber("INV-2026-00001")));
         Assert.Equal((CommandStatus.NumberVoided, 1), (VoidNumber("1").Status, VoidNumber("1").FirstValue));
-        var rejected = Issue(NewYearsEve, key: "order-1");
+        var rejected = IssueNumbers(NewYearsEve, key: "order-1");
         Assert.Equal((CommandStatus.NumberVoided, "INV-2026-00001"), (rejected.Status, FormatNumber(rejected)));
 
         VoidNumber("INV-2026-00002");
         Assert.Equal(CommandStatus.NumberVoided, _driver.Apply(command, new SessionRequestId(session, 1, 1)).Status);
-        Assert.Equal("INV-2026-00003", FormatNumber(Issue(NewYearsEve)));
+        Assert.Equal("INV-2026-00003", FormatNumber(IssueNumbers(NewYearsEve)));
         Assert.Equal(["paper jam", "paper jam", null], ReadInvoices().Select(number => number.VoidReason));
     }
 
     [Fact]
     public void Voiding_a_number_does_not_affect_a_later_reuse_of_its_key()
     {
-        Issue(NewYearsEve, key: "monthly");
-        _driver.TimeMs += 8 * StateDriver.DayMs;
-        Assert.Equal("INV-2026-00002", FormatNumber(Issue(NewYearsEve, key: "monthly")));
+        IssueNumbers(NewYearsEve, key: "monthly");
+        _driver.TimeMs += 8 * StateMachineDriver.DayMs;
+        Assert.Equal("INV-2026-00002", FormatNumber(IssueNumbers(NewYearsEve, key: "monthly")));
         VoidNumber("INV-2026-00001");
-        Assert.Equal(CommandStatus.Ok, Issue(NewYearsEve, key: "monthly").Status);
+        Assert.Equal(CommandStatus.Ok, IssueNumbers(NewYearsEve, key: "monthly").Status);
     }
 
     [Fact]
     public void Voided_misdated_number_does_not_affect_later_dates_or_formats()
     {
         CreateRegister("receipts", chronological: true);
-        Issue(new DateOnly(2026, 1, 5), "receipts");
-        Issue(NewYearsEve, "receipts");
-        Issue(new DateOnly(2062, 1, 6), "receipts");
+        IssueNumbers(new DateOnly(2026, 1, 5), "receipts");
+        IssueNumbers(NewYearsEve, "receipts");
+        IssueNumbers(new DateOnly(2062, 1, 6), "receipts");
         foreach (var mistyped in new[] { "INV-2026-00002", "INV-2062-00001" })
         {
             _driver.Apply(new VoidNumberCommand("receipts", mistyped, "a wrong date"));
         }
 
-        Assert.Equal(new DateOnly(2026, 1, 6), Issue(new DateOnly(2026, 1, 6), "receipts").Template!.Date);
+        Assert.Equal(new DateOnly(2026, 1, 6), IssueNumbers(new DateOnly(2026, 1, 6), "receipts").NumberTemplate!.Date);
         _driver.Apply(new SetFormatCommand("receipts", "R{yyyy}-{id}"));
-        Assert.Equal("R2027-1", FormatNumber(Issue(NewYearsDay, "receipts")));
+        Assert.Equal("R2027-1", FormatNumber(IssueNumbers(NewYearsDay, "receipts")));
     }
 
     [Theory]
@@ -173,22 +178,22 @@ public sealed class RegisterTests
     [InlineData("invoice", CommandStatus.NumberNotFound)]
     public void Only_an_issued_number_can_be_voided(string number, CommandStatus status)
     {
-        Issue(NewYearsEve, count: 2);
-        Issue(NewYearsDay);
+        IssueNumbers(NewYearsEve, count: 2);
+        IssueNumbers(NewYearsDay);
         Assert.Equal(status, VoidNumber(number).Status);
     }
 
     [Fact]
     public void Archiving_removes_only_numbers_unchanged_since_its_position()
     {
-        Issue(NewYearsEve, count: 3, key: "k");
+        IssueNumbers(NewYearsEve, count: 3, key: "k");
         var archivePosition = _driver.State.Position;
-        Issue(NewYearsEve);
+        IssueNumbers(NewYearsEve);
         Assert.Equal(3, _driver.Apply(new ArchiveNumbersCommand("invoices", "", archivePosition)).LastValue);
         Assert.Equal(0, _driver.Apply(new ArchiveNumbersCommand("invoices", "", archivePosition)).LastValue);
-        Assert.Equal(["INV-2026-00004"], ReadInvoices().Select(number => number.Text));
+        Assert.Equal(["INV-2026-00004"], ReadInvoices().Select(number => number.FormattedNumber));
         Assert.Equal(CommandStatus.NumberArchived, VoidNumber("INV-2026-00002").Status);
-        Assert.Equal("INV-2026-00001", FormatNumber(Issue(NewYearsEve, key: "k", count: 3)));
+        Assert.Equal("INV-2026-00001", FormatNumber(IssueNumbers(NewYearsEve, key: "k", count: 3)));
 
         archivePosition = _driver.State.Position;
         VoidNumber("INV-2026-00004");
@@ -197,13 +202,13 @@ public sealed class RegisterTests
             _driver.Apply(new ArchiveNumbersCommand("invoices", "2026", archivePosition)).Status
         );
         Assert.Equal(1, _driver.Apply(new ArchiveNumbersCommand("invoices", "2026", _driver.State.Position)).LastValue);
-        Assert.Equal(0, _driver.State.Registers.NumberCount);
+        Assert.Equal(0, _driver.State.Registers.RetainedNumberCount);
     }
 
     [Fact]
     public void Register_can_be_removed_only_after_its_numbers_are_archived()
     {
-        Issue(NewYearsEve);
+        IssueNumbers(NewYearsEve);
         Assert.Equal(CommandStatus.RegisterNotEmpty, _driver.Apply(new RemoveSequenceCommand("invoices")).Status);
         _driver.Apply(new ArchiveNumbersCommand("invoices", "", _driver.State.Position));
         Assert.Equal(CommandStatus.Ok, _driver.Apply(new RemoveSequenceCommand("invoices")).Status);
@@ -216,9 +221,9 @@ public sealed class RegisterTests
         _driver.Apply(
             new CreateRegisterCommand("last", "{id}", new PeriodRule(PeriodKind.None), Start: long.MaxValue - 2)
         );
-        Assert.Equal(CommandStatus.SequenceExhausted, Issue(NewYearsEve, "last", count: 3).Status);
-        Assert.Equal(long.MaxValue - 1, Issue(NewYearsEve, "last", count: 2).LastValue);
-        Assert.Equal(CommandStatus.SequenceExhausted, Issue(NewYearsEve, "last").Status);
+        Assert.Equal(CommandStatus.SequenceExhausted, IssueNumbers(NewYearsEve, "last", count: 3).Status);
+        Assert.Equal(long.MaxValue - 1, IssueNumbers(NewYearsEve, "last", count: 2).LastValue);
+        Assert.Equal(CommandStatus.SequenceExhausted, IssueNumbers(NewYearsEve, "last").Status);
         _driver.Apply(new ArchiveNumbersCommand("last", "", _driver.State.Position));
         Assert.Equal(_driver.State.Hash, SnapshotHelpers.Load(_driver.State.ToSnapshotBytes()).Hash);
     }
@@ -247,9 +252,9 @@ public sealed class RegisterTests
     public void Sequence_and_register_commands_are_not_interchangeable()
     {
         _driver.NextIds("plain");
-        Assert.Equal(CommandStatus.RegisterNotFound, Issue(NewYearsEve, "plain").Status);
+        Assert.Equal(CommandStatus.RegisterNotFound, IssueNumbers(NewYearsEve, "plain").Status);
         Assert.Equal(CommandStatus.DateRequired, _driver.NextIds("invoices").Status);
-        Assert.Equal(CommandStatus.NotFound, Issue(NewYearsEve, "unknown").Status);
+        Assert.Equal(CommandStatus.NotFound, IssueNumbers(NewYearsEve, "unknown").Status);
         Assert.Equal(CommandStatus.ConfigurationMismatch, _driver.Apply(new CreateSequenceCommand("invoices")).Status);
         Assert.Equal(CommandStatus.Ok, CreateRegister().Status);
         Assert.Equal(CommandStatus.ConfigurationMismatch, CreateRegister(chronological: true).Status);
@@ -258,7 +263,7 @@ public sealed class RegisterTests
     [Fact]
     public void Full_register_rejects_numbers_until_it_is_archived()
     {
-        var driver = new StateDriver(new StateLimits { MaxRegisterNumbers = 3 });
+        var driver = new StateMachineDriver(new StateLimits { MaxRegisterNumbers = 3 });
         driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.Registers));
         driver.Apply(new CreateRegisterCommand("a", "{id}", new PeriodRule(PeriodKind.None)));
         driver.Apply(new IssueNumbersCommand("a", NewYearsEve, 3));
@@ -275,10 +280,10 @@ public sealed class RegisterTests
     [Fact]
     public void Restored_register_resumes_after_used_numbers_and_lists_the_lost_ones()
     {
-        Issue(NewYearsEve, count: 2);
+        IssueNumbers(NewYearsEve, count: 2);
         var state = SnapshotHelpers.Load(_driver.State.ToSnapshotBytes());
         state.ResetForRestore([1, 2, 3], 1_800_000_000_000);
-        var restored = new StateDriver(state);
+        var restored = new StateMachineDriver(state);
         Assert.Equal(
             CommandStatus.FencedAfterRestore,
             restored.Apply(new IssueNumbersCommand("invoices", NewYearsEve)).Status
@@ -310,7 +315,7 @@ public sealed class RegisterTests
                 ("INV-2027-00001", false),
                 ("INV-2027-00002", true),
             ],
-            ReadInvoices(restored).Skip(1).Select(number => (number.Text, number.Date is not null))
+            ReadInvoices(restored).Skip(1).Select(number => (number.FormattedNumber, number.Date is not null))
         );
         restored.State.CreateSnapshot().Verify();
     }
@@ -318,11 +323,11 @@ public sealed class RegisterTests
     [Fact]
     public void Period_stays_fenced_after_a_restore_until_it_is_released()
     {
-        Issue(NewYearsEve);
-        Issue(NewYearsDay);
+        IssueNumbers(NewYearsEve);
+        IssueNumbers(NewYearsDay);
         var state = SnapshotHelpers.Load(_driver.State.ToSnapshotBytes());
         state.ResetForRestore([1, 2, 3], 1_800_000_000_000);
-        var restored = new StateDriver(state);
+        var restored = new StateMachineDriver(state);
         restored.Apply(new ReleaseFenceCommand("invoices") { LastUsedNumbers = ["INV-2026-00003"] });
         Assert.Equal("INV-2026-00004", FormatNumber(restored.Apply(new IssueNumbersCommand("invoices", NewYearsEve))));
         Assert.Equal(
@@ -335,9 +340,9 @@ public sealed class RegisterTests
     }
 
     [Fact]
-    public void Release_backfills_lost_numbers_or_skips_a_large_range_if_all_are_archived()
+    public void Fence_release_backfills_lost_numbers_or_skips_them_if_all_are_archived()
     {
-        var driver = new StateDriver(new StateLimits { MaxRegisterNumbers = 100 });
+        var driver = new StateMachineDriver(new StateLimits { MaxRegisterNumbers = 100 });
         driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.Registers));
         driver.Apply(new CreateRegisterCommand("a", "T{yyyy}-{id:000}", new PeriodRule(PeriodKind.None)));
         driver.Apply(new IssueNumbersCommand("a", NewYearsEve));
@@ -347,7 +352,7 @@ public sealed class RegisterTests
         );
         Assert.Equal(
             ["T2026-001", "T2026-002", "T2026-003"],
-            ReadAllNumbers(driver.State, "a").Select(number => number.Text)
+            ReadAllNumbers(driver.State, "a").Select(number => number.FormattedNumber)
         );
         Assert.Equal(
             CommandStatus.RegisterQuotaExceeded,
@@ -365,7 +370,7 @@ public sealed class RegisterTests
     [Fact]
     public void Paging_fails_if_numbers_are_archived_between_pages()
     {
-        Issue(NewYearsEve, count: 5);
+        IssueNumbers(NewYearsEve, count: 5);
         var first = _driver
             .State.Registers.ReadPage("invoices", new RegisterQuery(), default, _driver.State.Position, limit: 3)
             .Page!;
@@ -373,7 +378,13 @@ public sealed class RegisterTests
         Assert.Equal(
             CommandStatus.RegisterChanged,
             _driver
-                .State.Registers.ReadPage("invoices", new RegisterQuery(), first.Next, _driver.State.Position, limit: 3)
+                .State.Registers.ReadPage(
+                    "invoices",
+                    new RegisterQuery(),
+                    first.NextCursor,
+                    _driver.State.Position,
+                    limit: 3
+                )
                 .Status
         );
     }
@@ -381,15 +392,21 @@ public sealed class RegisterTests
     [Fact]
     public void Pages_reflect_the_register_as_of_the_first_page()
     {
-        Issue(NewYearsEve, count: 5);
+        IssueNumbers(NewYearsEve, count: 5);
         var first = _driver
             .State.Registers.ReadPage("invoices", new RegisterQuery(), default, _driver.State.Position, limit: 3)
             .Page!;
-        Issue(NewYearsEve);
-        Issue(NewYearsDay);
+        IssueNumbers(NewYearsEve);
+        IssueNumbers(NewYearsDay);
         VoidNumber("INV-2026-00005");
         var rest = _driver
-            .State.Registers.ReadPage("invoices", new RegisterQuery(), first.Next, _driver.State.Position, limit: 100)
+            .State.Registers.ReadPage(
+                "invoices",
+                new RegisterQuery(),
+                first.NextCursor,
+                _driver.State.Position,
+                limit: 100
+            )
             .Page!;
         Assert.Equal([1, 2, 3, 4, 5], first.Numbers.Concat(rest.Numbers).Select(number => number.Id));
         Assert.Null(rest.Numbers[^1].VoidReason);
@@ -399,20 +416,24 @@ public sealed class RegisterTests
         );
         Assert.Equal(
             ["INV-2027-00001"],
-            ReadInvoices(query: new RegisterQuery(FromDate: NewYearsDay)).Select(number => number.Text)
+            ReadInvoices(query: new RegisterQuery(FromDate: NewYearsDay)).Select(number => number.FormattedNumber)
         );
     }
 
-    internal static List<NumberDescription> ReadAllNumbers(OrdoState state, string name, RegisterQuery? query = null)
+    internal static List<IssuedNumberDescription> ReadAllNumbers(
+        OrdoState state,
+        string name,
+        RegisterQuery? query = null
+    )
     {
-        var (numbers, cursor) = (new List<NumberDescription>(), default(RegisterCursor));
+        var (numbers, cursor) = (new List<IssuedNumberDescription>(), default(RegisterCursor));
         while (
             state.Registers.ReadPage(name, query ?? new RegisterQuery(), cursor, state.Position, limit: 7).Page
                 is { } page
         )
         {
             numbers.AddRange(page.Numbers);
-            cursor = page.Next;
+            cursor = page.NextCursor;
             if (page.IsLastPage)
             {
                 break;
@@ -422,27 +443,29 @@ public sealed class RegisterTests
         return numbers;
     }
 
-    private List<NumberDescription> ReadInvoices(StateDriver? driver = null, RegisterQuery? query = null) =>
-        ReadAllNumbers((driver ?? _driver).State, "invoices", query);
+    private List<IssuedNumberDescription> ReadInvoices(
+        StateMachineDriver? driver = null,
+        RegisterQuery? query = null
+    ) => ReadAllNumbers((driver ?? _driver).State, "invoices", query);
 
     private CommandResult CreateRegister(string name = "invoices", bool chronological = false) =>
         _driver.Apply(
             new CreateRegisterCommand(name, "INV-{yyyy}-{id:00000}", new PeriodRule(PeriodKind.Year), chronological)
         );
 
-    private CommandResult Issue(DateOnly date, string name = "invoices", int count = 1, string? key = null) =>
+    private CommandResult IssueNumbers(DateOnly date, string name = "invoices", int count = 1, string? key = null) =>
         _driver.Apply(new IssueNumbersCommand(name, date, count, key));
 
     private CommandResult VoidNumber(string number) =>
         _driver.Apply(new VoidNumberCommand("invoices", number, "paper jam"));
 
-    private static string FormatNumber(CommandResult result) => result.Template!.Format(result.FirstValue);
+    private static string FormatNumber(CommandResult result) => result.NumberTemplate!.Format(result.FirstValue);
 
     private static IEnumerable<string> FormatNumbers(CommandResult result)
     {
         for (var id = result.FirstValue; id <= result.LastValue; id++)
         {
-            yield return result.Template!.Format(id);
+            yield return result.NumberTemplate!.Format(id);
         }
     }
 }

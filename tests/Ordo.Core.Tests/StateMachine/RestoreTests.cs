@@ -7,7 +7,7 @@ public sealed class RestoreTests
 {
     private const long NowMs = 1_800_000_000_000;
 
-    private readonly StateDriver _driver = new();
+    private readonly StateMachineDriver _driver = new();
 
     public RestoreTests()
     {
@@ -44,7 +44,7 @@ public sealed class RestoreTests
     [InlineData(10, 0, 20)]
     [InlineData(11, 0, 30)]
     [InlineData(0, 5, 60)]
-    public void Release_keeps_IDs_aligned_to_the_step(long lastUsedId, long skipCount, long expectedNextId)
+    public void Fence_release_keeps_IDs_aligned_to_the_step(long lastUsedId, long skipCount, long expectedNextId)
     {
         var restored = RestoreFromBackup();
         restored.Apply(new ReleaseFenceCommand("tens", lastUsedId, skipCount));
@@ -75,7 +75,7 @@ public sealed class RestoreTests
     }
 
     [Fact]
-    public void Release_fails_for_all_if_one_sequence_would_be_exhausted()
+    public void Releasing_all_fences_fails_if_one_sequence_would_be_exhausted()
     {
         var restored = RestoreFromBackup();
         Assert.Equal(
@@ -99,14 +99,14 @@ public sealed class RestoreTests
         for (var seed = 1; seed <= 200; seed++)
         {
             var random = new Random(seed);
-            var driver = new StateDriver();
+            var driver = new StateMachineDriver();
             var lastIssued = new Dictionary<string, long>();
             IssueRandomIds(driver, random.Next(20));
             var backup = driver.State.ToSnapshotBytes();
             IssueRandomIds(driver, random.Next(20));
             var state = SnapshotHelpers.Load(backup);
             state.ResetForRestore([1, 2, 3], NowMs);
-            var restored = new StateDriver(state);
+            var restored = new StateMachineDriver(state);
             foreach (var (name, lastUsedId) in lastIssued.ToList())
             {
                 Assert.Equal(CommandStatus.FencedAfterRestore, restored.NextIds(name).Status);
@@ -114,7 +114,7 @@ public sealed class RestoreTests
                 Assert.True(restored.NextIds(name).FirstValue > lastUsedId, $"{name} gives an id twice, seed {seed}.");
             }
 
-            void IssueRandomIds(StateDriver target, int requestCount)
+            void IssueRandomIds(StateMachineDriver target, int requestCount)
             {
                 for (; requestCount > 0; requestCount--)
                 {
@@ -138,7 +138,7 @@ public sealed class RestoreTests
         _driver.Apply(new RemoveSequenceCommand("gone"));
         var restored = RestoreFromBackup();
         restored.Apply(new ReleaseFenceCommand("gone", lastUsedId));
-        var result = new StateDriver(SnapshotHelpers.Load(restored.State.ToSnapshotBytes())).NextIds("gone");
+        var result = new StateMachineDriver(SnapshotHelpers.Load(restored.State.ToSnapshotBytes())).NextIds("gone");
         Assert.Equal((status, expectedNextId), (result.Status, result.FirstValue));
     }
 
@@ -161,7 +161,7 @@ public sealed class RestoreTests
         restored.Apply(new ReleaseFenceCommand("a"));
         var loaded = SnapshotHelpers.Load(restored.State.ToSnapshotBytes());
         Assert.Equal(restored.State.Hash, loaded.Hash);
-        Assert.Equal(CommandStatus.FencedAfterRestore, new StateDriver(loaded).NextIds("tens").Status);
+        Assert.Equal(CommandStatus.FencedAfterRestore, new StateMachineDriver(loaded).NextIds("tens").Status);
     }
 
     [Fact]
@@ -179,11 +179,11 @@ public sealed class RestoreTests
         Assert.NotEqual(id, restored.State.Topics.Find("news")!.Id);
     }
 
-    private StateDriver RestoreFromBackup()
+    private StateMachineDriver RestoreFromBackup()
     {
         var state = SnapshotHelpers.Load(_driver.State.ToSnapshotBytes());
         state.ResetForRestore([1, 2, 3], NowMs);
         state.CreateSnapshot().Verify();
-        return new StateDriver(state);
+        return new StateMachineDriver(state);
     }
 }

@@ -2,7 +2,7 @@ namespace Ordo.StateMachine.Tests;
 
 public sealed class SequenceTests
 {
-    private readonly StateDriver _driver = new();
+    private readonly StateMachineDriver _driver = new();
 
     [Fact]
     public void IDs_are_consecutive()
@@ -21,7 +21,7 @@ public sealed class SequenceTests
         var result = _driver.NextIds(count: 3);
 
         Assert.Equal((100, 120), GetIdRange(result));
-        Assert.Equal(10, result.Step);
+        Assert.Equal(10, result.SequenceStep);
         Assert.Equal(120, _driver.GetSequence().LastId);
     }
 
@@ -47,7 +47,7 @@ public sealed class SequenceTests
     {
         _driver.Apply(new CreateSequenceCommand("a", Start: long.MaxValue, Step: SequenceRules.MaxStep));
         Assert.Equal((long.MaxValue, long.MaxValue), GetIdRange(_driver.NextIds()));
-        Assert.Equal(CommandStatus.SequenceExhausted, _driver.NextIds(count: SequenceRules.MaxCount).Status);
+        Assert.Equal(CommandStatus.SequenceExhausted, _driver.NextIds(count: SequenceRules.MaxIdsPerCommand).Status);
     }
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class SequenceTests
 
         Assert.Equal(CommandStatus.Ok, recreated.Status);
         Assert.True(recreated.AlreadyExisted);
-        Assert.Equal((5, 2, 9), (recreated.SequenceStart, recreated.Step, recreated.LastValue));
+        Assert.Equal((5, 2, 9), (recreated.SequenceStart, recreated.SequenceStep, recreated.LastValue));
         Assert.Equal(9, _driver.GetSequence().LastId);
     }
 
@@ -94,7 +94,7 @@ public sealed class SequenceTests
         Assert.Equal(CommandStatus.ConfigurationMismatch, result.Status);
         Assert.Equal(
             (5, 2, IdempotencyKeyRules.DefaultRetentionMs),
-            (result.SequenceStart, result.Step, result.KeyRetentionMs)
+            (result.SequenceStart, result.SequenceStep, result.KeyRetentionMs)
         );
     }
 

@@ -2,7 +2,7 @@ namespace Ordo.StateMachine.Tests;
 
 public sealed class SessionTests
 {
-    private readonly StateDriver _driver = new();
+    private readonly StateMachineDriver _driver = new();
 
     [Fact]
     public void Session_ID_is_the_position_of_its_open_command()
@@ -131,7 +131,7 @@ public sealed class SessionTests
     {
         var idle = _driver.OpenSession();
         var busy = _driver.OpenSession();
-        _driver.TimeMs += StateDriver.DayMs;
+        _driver.TimeMs += StateMachineDriver.DayMs;
         Assert.Equal(CommandStatus.Ok, SendRequest(busy, 1, 1).Status);
         Assert.Equal(2, _driver.State.Sessions.Count);
 
@@ -146,9 +146,9 @@ public sealed class SessionTests
     [Fact]
     public void Expired_session_is_not_found_even_before_it_is_swept()
     {
-        var driver = new StateDriver(new StateLimits { MaxSessionsExpiredPerCommand = 1 });
+        var driver = new StateMachineDriver(new StateLimits { MaxSessionsExpiredPerCommand = 1 });
         ulong[] ids = [driver.OpenSession(), driver.OpenSession(), driver.OpenSession()];
-        driver.TimeMs += StateDriver.DayMs + 1;
+        driver.TimeMs += StateMachineDriver.DayMs + 1;
 
         var last = driver.Apply(new NextIdsCommand("a"), new SessionRequestId(ids[2], 1, 1));
 
@@ -178,7 +178,7 @@ public sealed class SessionTests
         var restored = SnapshotHelpers.Load(_driver.State.ToSnapshotBytes());
 
         Assert.True(
-            restored.TryFindResult(
+            restored.TryFindStoredResult(
                 new SessionRequestId(id, 1, 1),
                 new NextIdsCommand("a"),
                 Principal.System,
@@ -187,7 +187,7 @@ public sealed class SessionTests
         );
         Assert.Equal(byNumber, response);
         Assert.True(
-            restored.TryFindResult(
+            restored.TryFindStoredResult(
                 new SessionRequestId(id, 1, 1),
                 new NextIdsCommand("b"),
                 Principal.System,
@@ -196,18 +196,23 @@ public sealed class SessionTests
         );
         Assert.Equal(CommandResult.FromStatus(CommandStatus.RequestNumberReused), response);
         Assert.True(
-            restored.TryFindResult(new SessionRequestId(id, 2, 1), keyedCommand, Principal.System, out response)
+            restored.TryFindStoredResult(new SessionRequestId(id, 2, 1), keyedCommand, Principal.System, out response)
         );
         Assert.Equal(byKey, response);
-        Assert.True(restored.TryFindResult(null, keyedCommand, Principal.System, out _));
-        Assert.False(restored.TryFindResult(null, keyedCommand with { Count = 3 }, Principal.System, out _));
+        Assert.True(restored.TryFindStoredResult(null, keyedCommand, Principal.System, out _));
+        Assert.False(restored.TryFindStoredResult(null, keyedCommand with { Count = 3 }, Principal.System, out _));
         Assert.False(
-            restored.TryFindResult(null, keyedCommand with { IdempotencyKey = null }, Principal.System, out _)
+            restored.TryFindStoredResult(null, keyedCommand with { IdempotencyKey = null }, Principal.System, out _)
         );
         Assert.False(
-            restored.TryFindResult(new SessionRequestId(id, 2, 1), new NextIdsCommand("a"), Principal.System, out _)
+            restored.TryFindStoredResult(
+                new SessionRequestId(id, 2, 1),
+                new NextIdsCommand("a"),
+                Principal.System,
+                out _
+            )
         );
-        Assert.False(restored.TryFindResult(null, new RemoveSequenceCommand("a"), Principal.System, out _));
+        Assert.False(restored.TryFindStoredResult(null, new RemoveSequenceCommand("a"), Principal.System, out _));
     }
 
     [Fact]
@@ -267,7 +272,7 @@ public sealed class SessionTests
         var next = new NextIdsCommand("a", IdempotencyKey: "k");
         _driver.Apply(next, new SessionRequestId(id, 1, 1));
         _driver.Apply(next, new SessionRequestId(id, 2, 1));
-        var restored = new StateDriver(SnapshotHelpers.Load(_driver.State.ToSnapshotBytes()));
+        var restored = new StateMachineDriver(SnapshotHelpers.Load(_driver.State.ToSnapshotBytes()));
 
         Assert.All([_driver, restored], driver =>
         {

@@ -5,7 +5,7 @@ public sealed class StateLimitsTests
     [Fact]
     public void Sequence_limit_rejects_new_sequences_but_not_existing_ones()
     {
-        var driver = new StateDriver(new StateLimits { MaxSequences = 2 });
+        var driver = new StateMachineDriver(new StateLimits { MaxSequences = 2 });
         driver.NextIds("a");
         driver.NextIds("b");
 
@@ -19,7 +19,7 @@ public sealed class StateLimitsTests
     [Fact]
     public void Oldest_removed_name_is_evicted_at_the_sequence_limit()
     {
-        var driver = new StateDriver(new StateLimits { MaxSequences = 3 });
+        var driver = new StateMachineDriver(new StateLimits { MaxSequences = 3 });
         foreach (var name in new[] { "c", "a", "b" })
         {
             driver.NextIds(name);
@@ -38,20 +38,20 @@ public sealed class StateLimitsTests
     [Fact]
     public void Session_limit_rejects_new_sessions_but_not_existing_ones()
     {
-        var driver = new StateDriver(new StateLimits { MaxSessions = 2 });
+        var driver = new StateMachineDriver(new StateLimits { MaxSessions = 2 });
         var first = driver.OpenSession();
         driver.OpenSession();
 
         Assert.Equal(CommandStatus.SessionQuotaExceeded, driver.Apply(new OpenSessionCommand()).Status);
         Assert.Equal(CommandStatus.Ok, driver.Apply(new NextIdsCommand("a"), new SessionRequestId(first, 1, 1)).Status);
-        driver.TimeMs += StateDriver.DayMs + 1;
+        driver.TimeMs += StateMachineDriver.DayMs + 1;
         Assert.Equal(CommandStatus.Ok, driver.Apply(new OpenSessionCommand()).Status);
     }
 
     [Fact]
     public void Stored_response_limit_is_shared_and_freed_by_acknowledgments()
     {
-        var driver = new StateDriver(new StateLimits { MaxStoredResponses = 3 });
+        var driver = new StateMachineDriver(new StateLimits { MaxStoredResponses = 3 });
         var greedy = driver.OpenSession();
         var modest = driver.OpenSession();
         SendRequest(greedy, 1, 1);
@@ -87,7 +87,7 @@ public sealed class StateLimitsTests
     [Fact]
     public void Issuing_an_ID_does_not_allocate_memory()
     {
-        var driver = new StateDriver();
+        var driver = new StateMachineDriver();
         var commands = Enumerable
             .Range(1, 2000)
             .Select(number =>

@@ -8,7 +8,7 @@ namespace Ordo.StateMachine.Tests;
 /// </summary>
 internal sealed class StateModel(StateLimits limits)
 {
-    private readonly Dictionary<MemberId, (ulong Incarnation, ulong Number)> _origins = [];
+    private readonly Dictionary<MemberId, (ulong Incarnation, ulong Number)> _lastAppliedByMember = [];
     private readonly Dictionary<ulong, ModelSession> _sessions = [];
     private int _featureLevel = 1;
 
@@ -31,7 +31,7 @@ internal sealed class StateModel(StateLimits limits)
             return (outcome, default);
         }
 
-        _origins[envelope.Origin.Member] = (envelope.Origin.Incarnation, envelope.Origin.CommandNumber);
+        _lastAppliedByMember[envelope.Origin.Member] = (envelope.Origin.Incarnation, envelope.Origin.CommandNumber);
         Position++;
         TimeMs = Math.Max(TimeMs, envelope.TimeMs);
         RemoveExpired();
@@ -43,8 +43,8 @@ internal sealed class StateModel(StateLimits limits)
         return (outcome, envelope.Session is { } request ? ExecuteInSession(request, envelope) : Execute(envelope));
     }
 
-    public IdempotencyKeyInfo? FindKey(string name, string key) =>
-        Sequences.TryGetValue(name, out var sequence) && sequence.Keys.TryGetValue(key, out var stored)
+    public IdempotencyKeyInfo? FindIdempotencyKey(string name, string key) =>
+        Sequences.TryGetValue(name, out var sequence) && sequence.IdempotencyKeys.TryGetValue(key, out var stored)
             ? new IdempotencyKeyInfo(
                 stored.Response.FirstValue,
                 stored.Response.LastValue,
@@ -61,7 +61,7 @@ internal sealed class StateModel(StateLimits limits)
 
     private ApplyOutcome ClassifyOrigin(Origin origin)
     {
-        var (incarnation, number) = _origins.GetValueOrDefault(origin.Member);
+        var (incarnation, number) = _lastAppliedByMember.GetValueOrDefault(origin.Member);
         return origin switch
         {
             _ when origin.Incarnation < incarnation => ApplyOutcome.StaleIncarnation,
@@ -78,10 +78,12 @@ internal sealed class StateModel(StateLimits limits)
         foreach (var sequence in Sequences.Values)
         {
             foreach (
-                var (key, _) in sequence.Keys.Where(stored => stored.Value.Response.KeyExpiresAtMs <= TimeMs).ToList()
+                var (key, _) in sequence
+                    .IdempotencyKeys.Where(stored => stored.Value.Response.KeyExpiresAtMs <= TimeMs)
+                    .ToList()
             )
             {
-                sequence.Keys.Remove(key);
+                sequence.IdempotencyKeys.Remove(key);
             }
         }
 
@@ -98,7 +100,8 @@ internal sealed class StateModel(StateLimits limits)
     }
 
     private bool IsKeyTableFull =>
-        Sequences.Values.Sum(sequence => sequence.Keys.Count) + Topics.KeyCount >= limits.MaxIdempotencyKeys;
+        Sequences.Values.Sum(sequence => sequence.IdempotencyKeys.Count) + Topics.IdempotencyKeyCount
+        >= limits.MaxIdempotencyKeys;
 
     private CommandResult ExecuteInSession(SessionRequestId request, CommandEnvelope envelope)
     {
@@ -188,7 +191,7 @@ internal sealed class StateModel(StateLimits limits)
         if (
             next.IdempotencyKey is not null
             && sequence is not null
-            && sequence.Keys.TryGetValue(next.IdempotencyKey, out var stored)
+            && sequence.IdempotencyKeys.TryGetValue(next.IdempotencyKey, out var stored)
         )
         {
             return stored.Request == next
@@ -228,10 +231,10 @@ internal sealed class StateModel(StateLimits limits)
             Start = 1,
             Step = 1,
             LastId = 0,
-            RetentionMs = 7 * StateDriver.DayMs,
+            KeyRetentionMs = 7 * StateMachineDriver.DayMs,
         };
         EvictRemovedNames();
-        return sequence.Allocate(next, TimeMs);
+        return sequence.AllocateIds(next, TimeMs);
     }
 
     private CommandResult RemoveSequence(RemoveSequenceCommand remove)
@@ -255,7 +258,7 @@ internal sealed class StateModel(StateLimits limits)
             return CommandResult.FromStatus(CommandStatus.NotFound);
         }
 
-        sequence.RetentionMs = set.KeyRetentionMs;
+        sequence.KeyRetentionMs = set.KeyRetentionMs;
         return sequence.ToResult(CommandStatus.Ok);
     }
 
@@ -272,11 +275,11 @@ internal sealed class StateModel(StateLimits limits)
             Start = create.Start,
             Step = create.Step,
             LastId = create.Start - create.Step,
-            RetentionMs = create.KeyRetentionMs ?? 7 * StateDriver.DayMs,
+            KeyRetentionMs = create.KeyRetentionMs ?? 7 * StateMachineDriver.DayMs,
         };
         var isSameConfiguration =
-            (sequence.Start, sequence.Step, sequence.RetentionMs)
-            == (create.Start, create.Step, create.KeyRetentionMs ?? sequence.RetentionMs);
+            (sequence.Start, sequence.Step, sequence.KeyRetentionMs)
+            == (create.Start, create.Step, create.KeyRetentionMs ?? sequence.KeyRetentionMs);
         var removedEntry = RemovedNames.Find(removed => removed.Name == create.Name);
         RemovedNames.Remove(removedEntry);
         EvictRemovedNames();
@@ -309,27 +312,27 @@ internal sealed class StateModel(StateLimits limits)
 
         public required long Step { get; init; }
 
-        public required long RetentionMs { get; set; }
+        public required long KeyRetentionMs { get; set; }
 
         /// <summary>When the key that came last expires.</summary>
-        public long LastExpiryMs { get; set; }
+        public long LastKeyExpiryMs { get; set; }
 
         /// <summary>Wider than an id, so that the end needs no care.</summary>
         public required Int128 LastId { get; set; }
 
-        public Dictionary<string, (NextIdsCommand Request, CommandResult Response)> Keys { get; } = [];
+        public Dictionary<string, (NextIdsCommand Request, CommandResult Response)> IdempotencyKeys { get; } = [];
 
         public CommandResult ToResult(CommandStatus status) =>
             new()
             {
                 Status = status,
                 SequenceStart = Start,
-                Step = Step,
+                SequenceStep = Step,
                 LastValue = (long)LastId,
-                KeyRetentionMs = RetentionMs,
+                KeyRetentionMs = KeyRetentionMs,
             };
 
-        public CommandResult Allocate(NextIdsCommand next, long timeMs)
+        public CommandResult AllocateIds(NextIdsCommand next, long timeMs)
         {
             var last = LastId + ((Int128)next.Count * Step);
             if (last > long.MaxValue)
@@ -342,14 +345,14 @@ internal sealed class StateModel(StateLimits limits)
                 Status = CommandStatus.Ok,
                 FirstValue = (long)(LastId + Step),
                 LastValue = (long)last,
-                Step = Step,
-                KeyExpiresAtMs = next.IdempotencyKey is null ? 0 : Math.Max(timeMs + RetentionMs, LastExpiryMs),
+                SequenceStep = Step,
+                KeyExpiresAtMs = next.IdempotencyKey is null ? 0 : Math.Max(timeMs + KeyRetentionMs, LastKeyExpiryMs),
             };
             LastId = last;
             if (next.IdempotencyKey is not null)
             {
-                LastExpiryMs = response.KeyExpiresAtMs;
-                Keys[next.IdempotencyKey] = (next, response);
+                LastKeyExpiryMs = response.KeyExpiresAtMs;
+                IdempotencyKeys[next.IdempotencyKey] = (next, response);
             }
 
             return response;

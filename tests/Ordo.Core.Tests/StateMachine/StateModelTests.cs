@@ -55,7 +55,7 @@ public sealed class StateModelTests
             CompareReads(state, model, workload, context);
             if (envelope.Command.RequiredFeatureLevel > FeatureLevel.Initial || step % 16 == 0) // The others touch no topic, but for a message whose time is over.
             {
-                var (actualTopics, expectedTopics) = (TopicModel.Describe(state.Topics), model.Topics.ToString());
+                var (actualTopics, expectedTopics) = (TopicModel.DescribeTopics(state.Topics), model.Topics.ToString());
                 Assert.True(
                     actualTopics == expectedTopics,
                     actualTopics == expectedTopics
@@ -65,7 +65,7 @@ public sealed class StateModelTests
             }
 
             seen.Add((applied.Outcome, applied.Result.Status, applied.Result.IsReplayed));
-            workload.Observe(applied.Result);
+            workload.ObserveResult(applied.Result);
         }
     }
 
@@ -73,13 +73,15 @@ public sealed class StateModelTests
     {
         var (name, key, session, number) = (
             workload.NextName(),
-            workload.NextKey(),
+            workload.NextIdempotencyKey(),
             workload.NextSessionId(),
             workload.NextRequestNumber()
         );
-        IdempotencyKeyInfo? foundKey = state.Sequences.TryGetKey(name, key, state.TimeMs, out var info) ? info : null;
+        IdempotencyKeyInfo? foundKey = state.Sequences.TryGetIdempotencyKeyInfo(name, key, state.TimeMs, out var info)
+            ? info
+            : null;
         CommandResult? foundResponse = state.TryGetStoredResult(session, number, out var response) ? response : null;
-        Assert.True(model.FindKey(name, key) == foundKey, $"{context}: key {name}/{key} is {foundKey}");
+        Assert.True(model.FindIdempotencyKey(name, key) == foundKey, $"{context}: key {name}/{key} is {foundKey}");
         Assert.True(
             model.FindStoredResult(session, number) == foundResponse,
             $"{context}: answer {session}/{number} is {foundResponse}"
@@ -92,7 +94,7 @@ public sealed class StateModelTests
                 sequence.Value.Start,
                 sequence.Value.Step,
                 (long)sequence.Value.LastId,
-                sequence.Value.RetentionMs
+                sequence.Value.KeyRetentionMs
             ));
         Assert.True(expected.SequenceEqual(state.Sequences.List("", 100)), context);
     }

@@ -9,18 +9,18 @@ namespace Ordo.StateMachine.Tests;
 /// </summary>
 internal static class StateRecordFinder
 {
-    private const BindingFlags AllFields =
+    private const BindingFlags InstanceFieldBindingFlags =
         BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
     /// <summary>What flips a bit, chosen by a number, in each record found; with the record's type.</summary>
     public static List<(Type Type, Action<int> FlipBit)> FindAll(OrdoState state)
     {
         var found = new List<(Type, Action<int>)>();
-        Walk(state, new HashSet<object>(ReferenceEqualityComparer.Instance), found);
+        WalkObjectGraph(state, new HashSet<object>(ReferenceEqualityComparer.Instance), found);
         return found;
     }
 
-    private static void Walk(object owner, HashSet<object> seen, List<(Type, Action<int>)> found)
+    private static void WalkObjectGraph(object owner, HashSet<object> seen, List<(Type, Action<int>)> found)
     {
         if (owner is Topic topic && !seen.Contains(topic))
         {
@@ -28,7 +28,7 @@ internal static class StateRecordFinder
         }
         else if (owner is Period period && !seen.Contains(period))
         {
-            found.AddRange(FindInLog(period.Numbers));
+            found.AddRange(FindInRecordLog(period.IssuedNumbers));
         }
 
         if (owner is string or Delegate or Type or StateLimits || !seen.Add(owner))
@@ -41,7 +41,7 @@ internal static class StateRecordFinder
             for (var i = 0; i < array.Length; i++)
             {
                 var index = i;
-                Visit(array.GetValue(index), value => array.SetValue(value, index), seen, found);
+                VisitValue(array.GetValue(index), value => array.SetValue(value, index), seen, found);
             }
 
             return;
@@ -49,11 +49,11 @@ internal static class StateRecordFinder
 
         foreach (var field in GetFields(owner.GetType()))
         {
-            Visit(field.GetValue(owner), value => field.SetValue(owner, value), seen, found);
+            VisitValue(field.GetValue(owner), value => field.SetValue(owner, value), seen, found);
         }
     }
 
-    private static void Visit(
+    private static void VisitValue(
         object? value,
         Action<object> setValue,
         HashSet<object> seen,
@@ -63,10 +63,12 @@ internal static class StateRecordFinder
         switch (value)
         {
             case null:
-            case OriginRow { Member.IsNone: true } or VoidedNumberRow { Name: null } or FormatRow { Name: null }: // Room in a list.
+            case LastAppliedCommandRow { Member.IsNone: true }
+            or VoidedNumberRow { RegisterName: null }
+            or NumberFormatRow { RegisterName: null }: // Room in a list.
                 break;
             case IStateRecord record:
-                found.Add((record.GetType(), bit => setValue(FlipField(record, bit))));
+                found.Add((record.GetType(), bit => setValue(FlipBitInField(record, bit))));
                 break;
             case IdempotencyRecord { Bytes: { } bytes } when seen.Add(bytes):
                 found.Add((typeof(IdempotencyRecord), bit => FlipBit(bytes, bit)));
@@ -79,7 +81,7 @@ internal static class StateRecordFinder
             default:
                 if (!value.GetType().IsPrimitive)
                 {
-                    Walk(value, seen, found);
+                    WalkObjectGraph(value, seen, found);
                 }
 
                 break;
@@ -91,7 +93,7 @@ internal static class StateRecordFinder
     /// </summary>
     private static IEnumerable<(Type, Action<int>)> FindInTopic(Topic topic)
     {
-        foreach (var message in FindInLog(topic.Messages))
+        foreach (var message in FindInRecordLog(topic.Messages))
         {
             yield return message;
         }
@@ -131,7 +133,7 @@ internal static class StateRecordFinder
         }
     }
 
-    private static IEnumerable<(Type, Action<int>)> FindInLog(RecordLog log)
+    private static IEnumerable<(Type, Action<int>)> FindInRecordLog(RecordLog log)
     {
         for (var offset = log.FirstOffset; offset < log.NextOffset; offset++)
         {
@@ -143,19 +145,19 @@ internal static class StateRecordFinder
     private static void FlipBit(ArraySegment<byte> bytes, int bit) =>
         bytes[bit / 8 % bytes.Count] ^= (byte)(1 << (bit % 8));
 
-    private static object FlipField(object record, int bit)
+    private static object FlipBitInField(object record, int bit)
     {
         var fields = GetFields(record.GetType()).ToArray();
         var field = fields[bit / 64 % fields.Length];
-        field.SetValue(record, FlipValue(field.GetValue(record)!, bit % 64));
+        field.SetValue(record, FlipBitInValue(field.GetValue(record)!, bit % 64));
         return record;
     }
 
-    private static object FlipValue(object value, int bit) =>
+    private static object FlipBitInValue(object value, int bit) =>
         value switch
         {
             byte number => (byte)(number ^ (1 << (bit % 8))),
-            TopicRetention retention => FlipField(retention, bit * 7),
+            TopicRetention retention => FlipBitInField(retention, bit * 7),
             bool flag => !flag,
             long number => number ^ (1L << bit),
             ulong number => number ^ (1UL << bit),
@@ -166,7 +168,7 @@ internal static class StateRecordFinder
                 span[bit / 7 % span.Length] ^= (char)(1 << (bit % 7));
             }),
             DateOnly day => DateOnly.FromDayNumber(day.DayNumber ^ (1 << (bit % 20))),
-            PeriodRule rule => rule with { YearStart = rule.YearStart ^ (1 << (bit % 20)) },
+            PeriodRule rule => rule with { YearStartMonthDay = rule.YearStartMonthDay ^ (1 << (bit % 20)) },
             _ => throw new InvalidOperationException(
                 $"A record has a field of type {value.GetType()}, which this test must learn to flip."
             ),
@@ -176,7 +178,9 @@ internal static class StateRecordFinder
     {
         for (var declaring = type; declaring is not null; declaring = declaring.BaseType)
         {
-            foreach (var field in declaring.GetFields(AllFields).Where(field => !field.FieldType.IsPointer))
+            foreach (
+                var field in declaring.GetFields(InstanceFieldBindingFlags).Where(field => !field.FieldType.IsPointer)
+            )
             {
                 yield return field;
             }

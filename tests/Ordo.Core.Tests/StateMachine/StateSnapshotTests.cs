@@ -20,7 +20,7 @@ public sealed class StateSnapshotTests
                 var bytes = workload.NextEncodedCommand();
                 var applied = first.Apply(bytes);
                 Assert.True(applied == second.Apply(bytes) && first.Hash == second.Hash, $"seed {seed}, step {step}");
-                workload.Observe(applied.Result);
+                workload.ObserveResult(applied.Result);
             }
 
             Assert.True(first.ToSnapshotBytes().AsSpan().SequenceEqual(second.ToSnapshotBytes()), $"seed {seed}");
@@ -51,8 +51,11 @@ public sealed class StateSnapshotTests
                 var bytes = workload.NextEncodedCommand();
                 var applied = original.Apply(bytes);
                 Assert.True(applied == restored.Apply(bytes), $"seed {seed}, step {step}: another result");
-                Assert.True(Summarize(original) == Summarize(restored), $"seed {seed}, step {step}: another state");
-                workload.Observe(applied.Result);
+                Assert.True(
+                    SummarizeState(original) == SummarizeState(restored),
+                    $"seed {seed}, step {step}: another state"
+                );
+                workload.ObserveResult(applied.Result);
             }
         }
     }
@@ -72,7 +75,7 @@ public sealed class StateSnapshotTests
                     captured.Add((state.CreateSnapshot(), state.ToSnapshotBytes()));
                 }
 
-                workload.Observe(state.Apply(workload.NextEncodedCommand()).Result);
+                workload.ObserveResult(state.Apply(workload.NextEncodedCommand()).Result);
             }
 
             Assert.All(captured, capture =>
@@ -90,7 +93,7 @@ public sealed class StateSnapshotTests
             var state = new OrdoState(RandomWorkload.Limits);
             for (var step = 0; step < StepCount; step++)
             {
-                workload.Observe(state.Apply(workload.NextEncodedCommand()).Result);
+                workload.ObserveResult(state.Apply(workload.NextEncodedCommand()).Result);
                 Assert.True(
                     state.Hash.ContentHash == state.CreateSnapshot().RecomputeContentHash(),
                     $"seed {seed}, step {step}"
@@ -112,7 +115,7 @@ public sealed class StateSnapshotTests
             for (var offset = 0; offset < snapshot.Length; )
             {
                 var length = Math.Min(snapshot.Length - offset, random.Next(random.NextBool(0.5) ? 4 : 200));
-                loader.Append(snapshot.AsSpan(offset, length));
+                loader.AppendChunk(snapshot.AsSpan(offset, length));
                 offset += length;
             }
 
@@ -128,10 +131,10 @@ public sealed class StateSnapshotTests
         var snapshot = CreatePopulatedState(seed).ToSnapshotBytes();
         for (var round = 0; round < 5000; round++)
         {
-            var corrupted = CommandGenerators.Corrupt(random, snapshot);
+            var corrupted = CommandGenerators.CorruptBytes(random, snapshot);
             if (!corrupted.AsSpan().SequenceEqual(snapshot))
             {
-                Assert.True(IsRejected(corrupted), $"seed {seed}, round {round}");
+                Assert.True(IsSnapshotRejected(corrupted), $"seed {seed}, round {round}");
             }
         }
     }
@@ -140,7 +143,7 @@ public sealed class StateSnapshotTests
     public void Rejects_a_snapshot_truncated_at_any_byte()
     {
         var snapshot = CreatePopulatedState(seed: 1).ToSnapshotBytes();
-        Assert.All(Enumerable.Range(0, snapshot.Length), length => Assert.True(IsRejected(snapshot[..length])));
+        Assert.All(Enumerable.Range(0, snapshot.Length), length => Assert.True(IsSnapshotRejected(snapshot[..length])));
     }
 
     [Fact]
@@ -209,7 +212,7 @@ public sealed class StateSnapshotTests
     [Fact]
     public void Large_snapshot_is_written_in_chunks()
     {
-        var driver = new StateDriver();
+        var driver = new StateMachineDriver();
         for (var i = 0; i < 10_000; i++)
         {
             driver.NextIds("s" + (i % 10), key: "key-number-" + i);
@@ -226,7 +229,7 @@ public sealed class StateSnapshotTests
     [Fact]
     public async Task Snapshot_can_be_written_while_commands_are_applied()
     {
-        var driver = new StateDriver();
+        var driver = new StateMachineDriver();
         for (var i = 0; i < 5000; i++)
         {
             driver.NextIds(key: "k" + i);
@@ -247,7 +250,7 @@ public sealed class StateSnapshotTests
     [Fact]
     public void Encoding_matches_the_documented_format()
     {
-        var driver = new StateDriver { TimeMs = 1000 };
+        var driver = new StateMachineDriver { TimeMs = 1000 };
         driver.Apply(new CreateSequenceCommand("ab", Start: 10, Step: 5, KeyRetentionMs: 2000));
         var id = driver.OpenSession();
         driver.Apply(new NextIdsCommand("ab", 2, true, "k"), new SessionRequestId(id, 7, 6));
@@ -271,7 +274,7 @@ public sealed class StateSnapshotTests
     [Fact]
     public void Level_2_encoding_matches_the_documented_format()
     {
-        var driver = new StateDriver { TimeMs = 1000, WallClockMs = 2000 };
+        var driver = new StateMachineDriver { TimeMs = 1000, WallClockMs = 2000 };
         driver.Apply(new RaiseFeatureLevelCommand(2));
         var publish = new PublishCommand(
             "ab",
@@ -324,7 +327,7 @@ public sealed class StateSnapshotTests
 
     private static string FormatUInt64(ulong value) => Convert.ToHexString(BitConverter.GetBytes(value));
 
-    private static (StateHash, ulong, long, int, int, int, int, long) Summarize(OrdoState state) =>
+    private static (StateHash, ulong, long, int, int, int, int, long) SummarizeState(OrdoState state) =>
         (
             state.Hash,
             state.Position,
@@ -350,13 +353,13 @@ public sealed class StateSnapshotTests
             || !state.Topics.List("", 100).Any(topic => topic is { CheckpointOffset: > 0, Consumers.Count: > 0 })
         )
         {
-            workload.Observe(state.Apply(workload.NextEncodedCommand()).Result);
+            workload.ObserveResult(state.Apply(workload.NextEncodedCommand()).Result);
         }
 
         return state;
     }
 
-    private static bool IsRejected(byte[] snapshot)
+    private static bool IsSnapshotRejected(byte[] snapshot)
     {
         try
         {

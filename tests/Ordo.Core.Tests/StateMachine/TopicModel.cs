@@ -10,9 +10,9 @@ internal sealed class TopicModel(StateLimits limits)
 {
     private readonly SortedDictionary<string, ModelTopic> _topics = new(StringComparer.Ordinal);
 
-    private long _quotaBytes = Quotas.Default.TopicBytes;
+    private long _quotaBytes = Quotas.Default.MaxTopicBytes;
 
-    public int KeyCount => _topics.Values.Sum(topic => topic.Keys.Count);
+    public int IdempotencyKeyCount => _topics.Values.Sum(topic => topic.IdempotencyKeys.Count);
 
     private long Bytes => _topics.Values.Sum(topic => topic.Bytes);
 
@@ -35,14 +35,14 @@ internal sealed class TopicModel(StateLimits limits)
         );
 
     /// <summary>The same of the real topics.</summary>
-    public static string Describe(TopicTable topics) =>
+    public static string DescribeTopics(TopicTable topics) =>
         string.Concat(
             topics
                 .List("", 100)
                 .Select(description =>
                 {
                     var messages = topics
-                        .Read(description.Name, new TopicCursor(description.Id, description.FirstOffset))
+                        .ReadPage(description.Name, new TopicCursor(description.Id, description.FirstOffset))
                         ?.Messages
                         ?? [];
                     var checkpoint = topics.FindCheckpoint(description.Name);
@@ -79,17 +79,19 @@ internal sealed class TopicModel(StateLimits limits)
         foreach (var topic in _topics.Values)
         {
             foreach (
-                var (key, _) in topic.Keys.Where(stored => stored.Value.Response.KeyExpiresAtMs <= timeMs).ToList()
+                var (key, _) in topic
+                    .IdempotencyKeys.Where(stored => stored.Value.Response.KeyExpiresAtMs <= timeMs)
+                    .ToList()
             )
             {
-                topic.Keys.Remove(key);
+                topic.IdempotencyKeys.Remove(key);
             }
         }
 
         for (var remaining = limits.MaxMessagesExpiredPerCommand; remaining > 0; remaining--)
         {
             _topics
-                .Values.Where(topic => topic.CanTrimFirst && topic.IsExpired(topic.Messages[0], timeMs))
+                .Values.Where(topic => topic.CanTrimFirstMessage && topic.IsMessageExpired(topic.Messages[0], timeMs))
                 .MinBy(topic => topic.Messages[0].TimeMs + topic.Retention.MaxAgeMs)
                 ?.Messages.RemoveAt(0);
         }
@@ -102,7 +104,7 @@ internal sealed class TopicModel(StateLimits limits)
             case PublishCommand publish:
                 return Publish(publish, wallClockMs, context, isKeyTableFull);
             case SetQuotasCommand set:
-                _quotaBytes = set.Quotas.TopicBytes;
+                _quotaBytes = set.Quotas.MaxTopicBytes;
                 return CommandResult.FromStatus(CommandStatus.Ok);
             case SetTopicCommand set:
                 return SetTopic(set, wallClockMs, context);
@@ -113,12 +115,12 @@ internal sealed class TopicModel(StateLimits limits)
             case SetConsumerOffsetCommand setOffset:
                 return ExecuteOnTopic(setOffset.Topic, topic => SetConsumerOffset(topic, setOffset));
             case SkipMessageCommand skip:
-                return ExecuteOnTopic(skip.Topic, topic => topic.Skip(skip.Offset));
+                return ExecuteOnTopic(skip.Topic, topic => topic.SkipMessage(skip.Offset));
             case CheckpointPartCommand part:
                 return ExecuteOnTopic(part.Topic, topic => AddCheckpointPart(topic, part, _quotaBytes));
             default:
                 var seal = (SealCheckpointCommand)command;
-                return ExecuteOnTopic(seal.Topic, topic => topic.Seal(seal, context.TimeMs));
+                return ExecuteOnTopic(seal.Topic, topic => topic.SealCheckpoint(seal, context.TimeMs));
         }
     }
 
@@ -156,7 +158,7 @@ internal sealed class TopicModel(StateLimits limits)
         if (
             publish.IdempotencyKey is not null
             && topic is not null
-            && topic.Keys.TryGetValue(publish.IdempotencyKey, out var stored)
+            && topic.IdempotencyKeys.TryGetValue(publish.IdempotencyKey, out var stored)
         )
         {
             return stored.Request.IsSameAs(publish)
@@ -198,8 +200,8 @@ internal sealed class TopicModel(StateLimits limits)
             Status = CommandStatus.Ok,
             FirstValue = topic.LastOffset + 1,
             LastValue = topic.LastOffset + publish.Messages.Count,
-            Step = 1,
-            KeyExpiresAtMs = publish.IdempotencyKey is null ? 0 : context.TimeMs + (7 * StateDriver.DayMs),
+            SequenceStep = 1,
+            KeyExpiresAtMs = publish.IdempotencyKey is null ? 0 : context.TimeMs + (7 * StateMachineDriver.DayMs),
         };
         topic.Messages.AddRange(
             publish.Messages.Select(message => new ModelMessage(
@@ -210,11 +212,11 @@ internal sealed class TopicModel(StateLimits limits)
                 message.Data.ToArray()
             ))
         );
-        topic.Trim(context.TimeMs);
+        topic.TrimMessages(context.TimeMs);
         Assert.True(Bytes <= Math.Max(_quotaBytes, bytesBefore), "Messages grew beyond the quota.");
         if (publish.IdempotencyKey is not null)
         {
-            topic.Keys[publish.IdempotencyKey] = (publish, response);
+            topic.IdempotencyKeys[publish.IdempotencyKey] = (publish, response);
         }
 
         return response;
@@ -244,7 +246,12 @@ internal sealed class TopicModel(StateLimits limits)
     {
         foreach (var candidate in _topics.Values.OrderBy(candidate => candidate != topic))
         {
-            while (bytes > 0 && Bytes + bytes > quotaBytes && candidate.CanTrimFirst && candidate.Checkpoints.Count > 0)
+            while (
+                bytes > 0
+                && Bytes + bytes > quotaBytes
+                && candidate.CanTrimFirstMessage
+                && candidate.Checkpoints.Count > 0
+            )
             {
                 candidate.Messages.RemoveAt(0);
             }
@@ -275,7 +282,7 @@ internal sealed class TopicModel(StateLimits limits)
         if (set.IsUpdate)
         {
             topic.Retention = set.Retention;
-            topic.Trim(context.TimeMs);
+            topic.TrimMessages(context.TimeMs);
         }
 
         return new CommandResult
@@ -347,19 +354,19 @@ internal sealed class TopicModel(StateLimits limits)
 
         public ModelCheckpoint? PendingUpload { get; set; }
 
-        public Dictionary<string, (PublishCommand Request, CommandResult Response)> Keys { get; } = [];
+        public Dictionary<string, (PublishCommand Request, CommandResult Response)> IdempotencyKeys { get; } = [];
 
         public long FirstOffset => Messages.Count > 0 ? Messages[0].Offset : LastOffset + 1;
 
         public long Bytes =>
             Messages.Sum(item => item.Bytes) + Checkpoints.Sum(item => item.Bytes) + (PendingUpload?.Bytes ?? 0);
 
-        public bool CanTrimFirst => Messages.Count > 0 && CanTrim(Messages[0]);
+        public bool CanTrimFirstMessage => Messages.Count > 0 && CanTrimMessage(Messages[0]);
 
-        public bool IsExpired(ModelMessage message, long timeMs) =>
+        public bool IsMessageExpired(ModelMessage message, long timeMs) =>
             Retention.MaxAgeMs > 0 && message.TimeMs + Retention.MaxAgeMs <= timeMs;
 
-        public void Trim(long timeMs) => Messages.RemoveRange(0, CountMessagesToTrim(0, 0, timeMs));
+        public void TrimMessages(long timeMs) => Messages.RemoveRange(0, CountMessagesToTrim(0, 0, timeMs));
 
         /// <summary>How many go when so much is added.</summary>
         public int CountMessagesToTrim(int addedCount, long addedBytes, long timeMs)
@@ -367,8 +374,10 @@ internal sealed class TopicModel(StateLimits limits)
             var trimCount = 0;
             while (
                 trimCount < Messages.Count
-                && CanTrim(Messages[trimCount])
-                && (ExceedsRetention(trimCount, addedCount, addedBytes) || IsExpired(Messages[trimCount], timeMs))
+                && CanTrimMessage(Messages[trimCount])
+                && (
+                    ExceedsRetention(trimCount, addedCount, addedBytes) || IsMessageExpired(Messages[trimCount], timeMs)
+                )
             )
             {
                 trimCount++;
@@ -377,7 +386,7 @@ internal sealed class TopicModel(StateLimits limits)
             return trimCount;
         }
 
-        public CommandStatus Skip(long offset)
+        public CommandStatus SkipMessage(long offset)
         {
             if (Messages.Find(candidate => candidate.Offset == offset) is not { } message)
             {
@@ -393,7 +402,7 @@ internal sealed class TopicModel(StateLimits limits)
             return CommandStatus.Ok;
         }
 
-        public CommandStatus Seal(SealCheckpointCommand seal, long timeMs)
+        public CommandStatus SealCheckpoint(SealCheckpointCommand seal, long timeMs)
         {
             if (
                 PendingUpload is null
@@ -423,11 +432,11 @@ internal sealed class TopicModel(StateLimits limits)
             Checkpoints.Add(PendingUpload with { Offset = seal.Offset });
             PendingUpload = null;
             Checkpoints.RemoveRange(0, Math.Max(0, Checkpoints.Count - 2));
-            Trim(timeMs);
+            TrimMessages(timeMs);
             return CommandStatus.Ok;
         }
 
-        private bool CanTrim(ModelMessage message) =>
+        private bool CanTrimMessage(ModelMessage message) =>
             Checkpoints.Count == 0 ? !Retention.RequireCheckpoint : message.Offset <= Checkpoints[0].Offset;
 
         private bool ExceedsRetention(int trimCount, int addedCount, long addedBytes)

@@ -4,28 +4,28 @@ namespace Ordo.StateMachine.Tests;
 
 public sealed class TopicTests
 {
-    private readonly TopicDriver _topics = new();
+    private readonly TopicDriver _topicDriver = new();
 
     [Fact]
     public void Offsets_are_consecutive_per_topic_and_within_a_batch()
     {
-        Assert.Equal((1, 1), GetOffsetRange(_topics.Publish("x")));
-        Assert.Equal((2, 4), GetOffsetRange(_topics.Publish("a", "b", "c")));
-        Assert.Equal((1, 1), GetOffsetRange(_topics.PublishTo("other", key: null, "y")));
-        Assert.Equal((5, 5), GetOffsetRange(_topics.Publish("z")));
-        Assert.Equal("1x 2a 3b 4c 5z", _topics.FormatMessages());
+        Assert.Equal((1, 1), GetOffsetRange(_topicDriver.Publish("x")));
+        Assert.Equal((2, 4), GetOffsetRange(_topicDriver.Publish("a", "b", "c")));
+        Assert.Equal((1, 1), GetOffsetRange(_topicDriver.PublishTo("other", key: null, "y")));
+        Assert.Equal((5, 5), GetOffsetRange(_topicDriver.Publish("z")));
+        Assert.Equal("1x 2a 3b 4c 5z", _topicDriver.FormatMessages());
     }
 
     [Fact]
     public void Message_keeps_its_content_type_and_receive_time()
     {
-        _topics.Apply(
+        _topicDriver.Apply(
             new PublishCommand(
                 "t",
                 [new MessageContent("{}"u8.ToArray(), "application/json"), new MessageContent(default)]
             )
         );
-        var messages = _topics.Read(1)!.Messages;
+        var messages = _topicDriver.Read(1)!.Messages;
         Assert.Equal(
             [(1, 1000, "application/json", 2), (2, 1000, "", 0)],
             messages.Select(message => (message.Offset, message.TimeMs, message.ContentType, message.Data.Length))
@@ -35,31 +35,34 @@ public sealed class TopicTests
     [Fact]
     public void Out_of_range_wall_clock_is_clamped()
     {
-        _topics.Driver.WallClockMs = long.MinValue;
-        _topics.Publish("a");
-        _topics.Driver.WallClockMs = long.MaxValue;
-        _topics.Publish("b");
-        Assert.Equal([0, CommandCodec.MaxTimeMs], _topics.Read(1)!.Messages.Select(message => message.TimeMs));
+        _topicDriver.Driver.WallClockMs = long.MinValue;
+        _topicDriver.Publish("a");
+        _topicDriver.Driver.WallClockMs = long.MaxValue;
+        _topicDriver.Publish("b");
+        Assert.Equal([0, CommandCodec.MaxTimeMs], _topicDriver.Read(1)!.Messages.Select(message => message.TimeMs));
     }
 
     [Fact]
     public void Topics_require_feature_level_2()
     {
-        var driver = new StateDriver();
+        var driver = new StateMachineDriver();
         var publish = new PublishCommand("t", [new MessageContent(default)]);
         Assert.Equal(CommandStatus.FeatureLevelTooLow, driver.Apply(publish).Status);
-        Assert.Equal((0, FeatureLevel.Initial), (driver.State.Topics.Count, driver.State.Level.Current));
+        Assert.Equal((0, FeatureLevel.Initial), (driver.State.Topics.Count, driver.State.ClusterFeatureLevel.Current));
 
         driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.Topics));
         driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.Topics));
         Assert.Equal(CommandStatus.Ok, driver.Apply(publish).Status);
-        Assert.Equal(FeatureLevel.Topics, SnapshotHelpers.Load(driver.State.ToSnapshotBytes()).Level.Current);
+        Assert.Equal(
+            FeatureLevel.Topics,
+            SnapshotHelpers.Load(driver.State.ToSnapshotBytes()).ClusterFeatureLevel.Current
+        );
     }
 
     [Fact]
     public void Publish_rejected_for_level_or_quota_can_be_retried_with_the_same_number()
     {
-        var driver = new StateDriver();
+        var driver = new StateMachineDriver();
         driver.SetTopicQuota(0);
         var request = new SessionRequestId(driver.OpenSession(), 1, 1);
         var publish = new PublishCommand("t", [new MessageContent(default)]);
@@ -80,41 +83,43 @@ public sealed class TopicTests
     {
         Assert.Equal(
             CommandStatus.NotFound,
-            _topics.Apply(new PublishCommand("t", [new MessageContent(default)], CreateIfMissing: false)).Status
+            _topicDriver.Apply(new PublishCommand("t", [new MessageContent(default)], CreateIfMissing: false)).Status
         );
-        Assert.Null(_topics.State.Topics.Find("t"));
-        _topics.Publish("x");
+        Assert.Null(_topicDriver.State.Topics.Find("t"));
+        _topicDriver.Publish("x");
         Assert.Equal(
             2,
-            _topics.Apply(new PublishCommand("t", [new MessageContent(default)], CreateIfMissing: false)).FirstValue
+            _topicDriver
+                .Apply(new PublishCommand("t", [new MessageContent(default)], CreateIfMissing: false))
+                .FirstValue
         );
     }
 
     [Fact]
     public void Retry_with_the_same_key_returns_the_same_offsets_for_7_days()
     {
-        var first = _topics.PublishTo("t", "k", "a", "b");
-        _topics.Publish("c");
-        Assert.Equal(first with { IsReplayedByKey = true }, _topics.PublishTo("t", "k", "a", "b"));
-        Assert.Equal("1a 2b 3c", _topics.FormatMessages());
+        var first = _topicDriver.PublishTo("t", "k", "a", "b");
+        _topicDriver.Publish("c");
+        Assert.Equal(first with { IsReplayedByKey = true }, _topicDriver.PublishTo("t", "k", "a", "b"));
+        Assert.Equal("1a 2b 3c", _topicDriver.FormatMessages());
 
-        _topics.Driver.TimeMs = first.KeyExpiresAtMs - 1;
-        Assert.True(_topics.PublishTo("t", "k", "a", "b").IsReplayed);
-        _topics.Driver.TimeMs = first.KeyExpiresAtMs;
-        Assert.Equal((4, 5), GetOffsetRange(_topics.PublishTo("t", "k", "a", "b")));
+        _topicDriver.Driver.TimeMs = first.KeyExpiresAtMs - 1;
+        Assert.True(_topicDriver.PublishTo("t", "k", "a", "b").IsReplayed);
+        _topicDriver.Driver.TimeMs = first.KeyExpiresAtMs;
+        Assert.Equal((4, 5), GetOffsetRange(_topicDriver.PublishTo("t", "k", "a", "b")));
     }
 
     [Fact]
     public void Key_is_scoped_to_its_topic_and_rejects_a_different_publish()
     {
-        var first = _topics.PublishTo("t", "k", "a");
+        var first = _topicDriver.PublishTo("t", "k", "a");
         Assert.Equal(
             (CommandStatus.IdempotencyKeyReused, first.KeyExpiresAtMs),
-            (_topics.PublishTo("t", "k", "b").Status, _topics.PublishTo("t", "k", "a", "a").KeyExpiresAtMs)
+            (_topicDriver.PublishTo("t", "k", "b").Status, _topicDriver.PublishTo("t", "k", "a", "a").KeyExpiresAtMs)
         );
-        Assert.False(_topics.PublishTo("u", "k", "a").IsReplayed);
-        Assert.False(_topics.Driver.NextIds("t", key: "k").IsReplayed);
-        Assert.Equal("1a", _topics.FormatMessages());
+        Assert.False(_topicDriver.PublishTo("u", "k", "a").IsReplayed);
+        Assert.False(_topicDriver.Driver.NextIds("t", key: "k").IsReplayed);
+        Assert.Equal("1a", _topicDriver.FormatMessages());
     }
 
     [Fact]
@@ -125,19 +130,19 @@ public sealed class TopicTests
             [new MessageContent("a"u8.ToArray()), new MessageContent("b"u8.ToArray())],
             IdempotencyKey: "k"
         );
-        var result = _topics.Apply(publish);
-        var state = SnapshotHelpers.Load(_topics.State.ToSnapshotBytes());
+        var result = _topicDriver.Apply(publish);
+        var state = SnapshotHelpers.Load(_topicDriver.State.ToSnapshotBytes());
 
-        Assert.True(state.TryFindResult(session: null, publish, Principal.System, out var found));
+        Assert.True(state.TryFindStoredResult(session: null, publish, Principal.System, out var found));
         Assert.Equal(result, found);
         Assert.False(
-            state.TryFindResult(session: null, publish with { IdempotencyKey = "other" }, Principal.System, out _)
+            state.TryFindStoredResult(session: null, publish with { IdempotencyKey = "other" }, Principal.System, out _)
         );
         Assert.False(
-            state.TryFindResult(session: null, publish with { CreateIfMissing = false }, Principal.System, out _)
+            state.TryFindStoredResult(session: null, publish with { CreateIfMissing = false }, Principal.System, out _)
         );
         Assert.False(
-            state.TryFindResult(session: null, publish with { IdempotencyKey = null }, Principal.System, out _)
+            state.TryFindStoredResult(session: null, publish with { IdempotencyKey = null }, Principal.System, out _)
         );
     }
 
@@ -156,49 +161,49 @@ public sealed class TopicTests
     [Fact]
     public void Count_retention_trims_the_oldest_messages()
     {
-        _topics.SetRetention(new TopicRetention(MaxMessages: 3));
-        _topics.Publish("a", "b");
-        _topics.Publish("c", "d");
-        Assert.Equal("2b 3c 4d", _topics.FormatMessages());
-        _topics.Publish("e", "f", "g", "h", "i");
-        Assert.Equal("7g 8h 9i", _topics.FormatMessages());
+        _topicDriver.SetRetention(new TopicRetention(MaxMessages: 3));
+        _topicDriver.Publish("a", "b");
+        _topicDriver.Publish("c", "d");
+        Assert.Equal("2b 3c 4d", _topicDriver.FormatMessages());
+        _topicDriver.Publish("e", "f", "g", "h", "i");
+        Assert.Equal("7g 8h 9i", _topicDriver.FormatMessages());
     }
 
     [Fact]
     public void Size_retention_trims_the_oldest_messages_but_keeps_the_newest()
     {
-        _topics.Publish("a");
-        var messageBytes = _topics.Description.Bytes;
-        _topics.SetRetention(new TopicRetention(MaxBytes: 2 * messageBytes));
-        _topics.Publish("b");
-        Assert.Equal("1a 2b", _topics.FormatMessages());
-        _topics.Publish("c");
-        Assert.Equal("2b 3c", _topics.FormatMessages());
-        _topics.Publish(new string('d', 100));
-        Assert.Equal((4, 4), (_topics.Description.FirstOffset, _topics.Description.LastOffset));
+        _topicDriver.Publish("a");
+        var messageBytes = _topicDriver.Description.Bytes;
+        _topicDriver.SetRetention(new TopicRetention(MaxBytes: 2 * messageBytes));
+        _topicDriver.Publish("b");
+        Assert.Equal("1a 2b", _topicDriver.FormatMessages());
+        _topicDriver.Publish("c");
+        Assert.Equal("2b 3c", _topicDriver.FormatMessages());
+        _topicDriver.Publish(new string('d', 100));
+        Assert.Equal((4, 4), (_topicDriver.Description.FirstOffset, _topicDriver.Description.LastOffset));
     }
 
     [Fact]
     public void Age_retention_trims_expired_messages_on_any_command()
     {
-        _topics.SetRetention(new TopicRetention(MaxAgeMs: 1000));
-        _topics.Publish("a");
-        _topics.Driver.TimeMs += 500;
-        _topics.Publish("b");
-        _topics.Driver.TimeMs += 499;
-        _topics.Driver.NextIds();
-        Assert.Equal("1a 2b", _topics.FormatMessages());
-        _topics.Driver.TimeMs += 1;
-        _topics.Driver.NextIds();
-        Assert.Equal("2b", _topics.FormatMessages());
+        _topicDriver.SetRetention(new TopicRetention(MaxAgeMs: 1000));
+        _topicDriver.Publish("a");
+        _topicDriver.Driver.TimeMs += 500;
+        _topicDriver.Publish("b");
+        _topicDriver.Driver.TimeMs += 499;
+        _topicDriver.Driver.NextIds();
+        Assert.Equal("1a 2b", _topicDriver.FormatMessages());
+        _topicDriver.Driver.TimeMs += 1;
+        _topicDriver.Driver.NextIds();
+        Assert.Equal("2b", _topicDriver.FormatMessages());
 
-        _topics.Driver.TimeMs += 500;
-        _topics.Driver.NextIds();
+        _topicDriver.Driver.TimeMs += 500;
+        _topicDriver.Driver.NextIds();
         Assert.Equal(
             (3, 2, 0),
-            (_topics.Description.FirstOffset, _topics.Description.LastOffset, _topics.Description.Bytes)
+            (_topicDriver.Description.FirstOffset, _topicDriver.Description.LastOffset, _topicDriver.Description.Bytes)
         );
-        Assert.Equal((3, 3), GetOffsetRange(_topics.Publish("c")));
+        Assert.Equal((3, 3), GetOffsetRange(_topicDriver.Publish("c")));
     }
 
     [Fact]
@@ -220,22 +225,22 @@ public sealed class TopicTests
     [Fact]
     public void Retention_changes_only_by_update_and_trims_immediately()
     {
-        Assert.Equal((CommandStatus.Ok, false), GetOutcome(_topics.Apply(new SetTopicCommand("t", default))));
-        _topics.Publish("a", "b", "c");
-        Assert.Equal((CommandStatus.Ok, true), GetOutcome(_topics.Apply(new SetTopicCommand("t", default))));
+        Assert.Equal((CommandStatus.Ok, false), GetOutcome(_topicDriver.Apply(new SetTopicCommand("t", default))));
+        _topicDriver.Publish("a", "b", "c");
+        Assert.Equal((CommandStatus.Ok, true), GetOutcome(_topicDriver.Apply(new SetTopicCommand("t", default))));
         Assert.Equal(
             (CommandStatus.ConfigurationMismatch, true),
-            GetOutcome(_topics.Apply(new SetTopicCommand("t", new TopicRetention(2))))
+            GetOutcome(_topicDriver.Apply(new SetTopicCommand("t", new TopicRetention(2))))
         );
-        Assert.Equal("1a 2b 3c", _topics.FormatMessages());
+        Assert.Equal("1a 2b 3c", _topicDriver.FormatMessages());
         Assert.Equal(
             (CommandStatus.Ok, true),
-            GetOutcome(_topics.Apply(new SetTopicCommand("t", new TopicRetention(2), IsUpdate: true)))
+            GetOutcome(_topicDriver.Apply(new SetTopicCommand("t", new TopicRetention(2), IsUpdate: true)))
         );
-        Assert.Equal("2b 3c", _topics.FormatMessages());
+        Assert.Equal("2b 3c", _topicDriver.FormatMessages());
         Assert.Equal(
             CommandStatus.NotFound,
-            _topics.ApplyExpectingNoChange(new SetTopicCommand("u", default, IsUpdate: true))
+            _topicDriver.ApplyExpectingNoChange(new SetTopicCommand("u", default, IsUpdate: true))
         );
 
         static (CommandStatus, bool) GetOutcome(CommandResult result) => (result.Status, result.AlreadyExisted);
@@ -270,7 +275,7 @@ public sealed class TopicTests
     [Fact]
     public void Consumer_offset_moves_backward_only_with_rewind()
     {
-        _topics.Publish("a", "b", "c");
+        _topicDriver.Publish("a", "b", "c");
         Assert.Equal(3, SetOffset(3));
         Assert.Equal(3, SetOffset(2));
         Assert.Equal(2, SetOffset(2, allowRewind: true));
@@ -278,68 +283,77 @@ public sealed class TopicTests
         Assert.Equal(0, SetOffset(0));
         Assert.Equal(
             CommandStatus.MessageNotFound,
-            _topics.ApplyExpectingNoChange(new SetConsumerOffsetCommand("t", "r", 0))
+            _topicDriver.ApplyExpectingNoChange(new SetConsumerOffsetCommand("t", "r", 0))
         );
-        Assert.Equal(CommandStatus.NotFound, _topics.ApplyExpectingNoChange(new SetConsumerOffsetCommand("u", "r", 1)));
+        Assert.Equal(
+            CommandStatus.NotFound,
+            _topicDriver.ApplyExpectingNoChange(new SetConsumerOffsetCommand("u", "r", 1))
+        );
 
         long SetOffset(long nextOffset, bool allowRewind = false)
         {
             Assert.Equal(
                 CommandStatus.Ok,
-                _topics.Apply(new SetConsumerOffsetCommand("t", "r", nextOffset, allowRewind)).Status
+                _topicDriver.Apply(new SetConsumerOffsetCommand("t", "r", nextOffset, allowRewind)).Status
             );
-            return _topics.Description.Consumers.GetValueOrDefault("r");
+            return _topicDriver.Description.Consumers.GetValueOrDefault("r");
         }
     }
 
     [Fact]
     public void Skipped_message_is_flagged_until_it_is_trimmed()
     {
-        _topics.Publish("a", "b", "c");
-        Assert.Equal(CommandStatus.Ok, _topics.Apply(new SkipMessageCommand("t", 2)).Status);
-        Assert.Equal(CommandStatus.Ok, _topics.ApplyExpectingNoChange(new SkipMessageCommand("t", 2)));
-        Assert.Equal(CommandStatus.MessageNotFound, _topics.ApplyExpectingNoChange(new SkipMessageCommand("t", 4)));
-        Assert.Equal("1a 2b! 3c", _topics.FormatMessages());
+        _topicDriver.Publish("a", "b", "c");
+        Assert.Equal(CommandStatus.Ok, _topicDriver.Apply(new SkipMessageCommand("t", 2)).Status);
+        Assert.Equal(CommandStatus.Ok, _topicDriver.ApplyExpectingNoChange(new SkipMessageCommand("t", 2)));
+        Assert.Equal(
+            CommandStatus.MessageNotFound,
+            _topicDriver.ApplyExpectingNoChange(new SkipMessageCommand("t", 4))
+        );
+        Assert.Equal("1a 2b! 3c", _topicDriver.FormatMessages());
 
-        _topics.SetRetention(new TopicRetention(MaxMessages: 1));
-        Assert.Equal(CommandStatus.MessageNotFound, _topics.ApplyExpectingNoChange(new SkipMessageCommand("t", 2)));
-        _topics.State.CreateSnapshot().Verify();
+        _topicDriver.SetRetention(new TopicRetention(MaxMessages: 1));
+        Assert.Equal(
+            CommandStatus.MessageNotFound,
+            _topicDriver.ApplyExpectingNoChange(new SkipMessageCommand("t", 2))
+        );
+        _topicDriver.State.CreateSnapshot().Verify();
     }
 
     [Fact]
     public void Next_page_continues_where_the_previous_one_ended()
     {
-        _topics.Publish("a", "b", "c");
-        var page = _topics.State.Topics.Read("t", new TopicCursor(0, 1), limit: 2)!;
+        _topicDriver.Publish("a", "b", "c");
+        var page = _topicDriver.State.Topics.ReadPage("t", new TopicCursor(0, 1), limit: 2)!;
         Assert.Equal(
-            (TopicPageKind.Messages, 2, new TopicCursor(_topics.Description.Id, 3)),
+            (TopicPageKind.Messages, 2, new TopicCursor(_topicDriver.Description.Id, 3)),
             (page.Kind, page.Messages.Count, page.NextCursor)
         );
-        page = _topics.State.Topics.Read("t", page.NextCursor, limit: 2)!;
+        page = _topicDriver.State.Topics.ReadPage("t", page.NextCursor, limit: 2)!;
         Assert.Equal((3, 4), (Assert.Single(page.Messages).Offset, page.NextCursor.NextOffset));
-        Assert.Null(_topics.State.Topics.Read("t", page.NextCursor));
-        Assert.Equal(TopicPageKind.TopicNotFound, _topics.State.Topics.Read("u", new TopicCursor(0, 1))!.Kind);
+        Assert.Null(_topicDriver.State.Topics.ReadPage("t", page.NextCursor));
+        Assert.Equal(TopicPageKind.TopicNotFound, _topicDriver.State.Topics.ReadPage("u", new TopicCursor(0, 1))!.Kind);
     }
 
     [Fact]
     public void A_cursor_beyond_the_end_is_rejected_for_reads_and_acknowledgments()
     {
-        _topics.Publish("a", "b");
-        Assert.Null(_topics.Read(3));
-        var page = _topics.Read(4)!;
+        _topicDriver.Publish("a", "b");
+        Assert.Null(_topicDriver.Read(3));
+        var page = _topicDriver.Read(4)!;
         Assert.Equal(
             (TopicPageKind.OffsetOutOfRange, CursorError.BeyondEnd, 1),
             (page.Kind, page.Error, page.NextCursor.NextOffset)
         );
         Assert.Equal(
             CommandStatus.MessageNotFound,
-            _topics.ApplyExpectingNoChange(new SetConsumerOffsetCommand("t", "r", 4))
+            _topicDriver.ApplyExpectingNoChange(new SetConsumerOffsetCommand("t", "r", 4))
         );
         Assert.Equal(
             CommandStatus.MessageNotFound,
-            _topics.ApplyExpectingNoChange(new SetConsumerOffsetCommand("t", "r", 4, AllowRewind: true))
+            _topicDriver.ApplyExpectingNoChange(new SetConsumerOffsetCommand("t", "r", 4, AllowRewind: true))
         );
-        Assert.Equal(CommandStatus.Ok, _topics.Apply(new SetConsumerOffsetCommand("t", "r", 3)).Status);
+        Assert.Equal(CommandStatus.Ok, _topicDriver.Apply(new SetConsumerOffsetCommand("t", "r", 3)).Status);
     }
 
     [Theory]
@@ -347,20 +361,20 @@ public sealed class TopicTests
     [InlineData(true)]
     public void A_cursor_from_before_a_recreation_or_restore_is_rejected_everywhere(bool restores)
     {
-        _topics.Publish("a", "b");
-        var cursor = _topics.State.Topics.BindCursor("t", new TopicCursor(0, 3));
+        _topicDriver.Publish("a", "b");
+        var cursor = _topicDriver.State.Topics.BindCursorToTopicId("t", new TopicCursor(0, 3));
         if (restores)
         {
-            _topics.State.ResetForRestore([1], nowMs: 1_800_000_000_000);
+            _topicDriver.State.ResetForRestore([1], nowMs: 1_800_000_000_000);
         }
         else
         {
-            _topics.Apply(new RemoveTopicCommand("t"));
+            _topicDriver.Apply(new RemoveTopicCommand("t"));
         }
 
-        var driver = new StateDriver(_topics.State);
+        var driver = new StateMachineDriver(_topicDriver.State);
         driver.Apply(new PublishCommand("t", [new(new byte[1]), new(new byte[1]), new(new byte[1])]));
-        Assert.Equal(CursorError.TopicIdMismatch, driver.State.Topics.Read("t", cursor)!.Error);
+        Assert.Equal(CursorError.TopicIdMismatch, driver.State.Topics.ReadPage("t", cursor)!.Error);
         Assert.Equal(
             CommandStatus.NotFound,
             driver.Apply(new SetConsumerOffsetCommand("t", "r", 3, TopicId: cursor.TopicId)).Status
@@ -375,26 +389,26 @@ public sealed class TopicTests
     [Fact]
     public void Page_is_limited_in_size_but_has_at_least_one_message()
     {
-        _topics.Publish(new string('a', 300_000));
-        _topics.Publish(new string('b', 100_000), new string('c', 100_000), new string('d', 100_000), "e");
-        Assert.Equal(2, _topics.Read(1)!.NextCursor.NextOffset);
-        Assert.Equal(5, _topics.Read(2)!.NextCursor.NextOffset);
-        Assert.Equal(6, _topics.Read(5)!.NextCursor.NextOffset);
+        _topicDriver.Publish(new string('a', 300_000));
+        _topicDriver.Publish(new string('b', 100_000), new string('c', 100_000), new string('d', 100_000), "e");
+        Assert.Equal(2, _topicDriver.Read(1)!.NextCursor.NextOffset);
+        Assert.Equal(5, _topicDriver.Read(2)!.NextCursor.NextOffset);
+        Assert.Equal(6, _topicDriver.Read(5)!.NextCursor.NextOffset);
     }
 
     [Fact]
     public void Reading_a_trimmed_offset_reports_where_to_resume()
     {
-        _topics.Publish("a", "b", "c");
-        _topics.SetRetention(new TopicRetention(MaxMessages: 2));
-        var page = _topics.Read(1)!;
+        _topicDriver.Publish("a", "b", "c");
+        _topicDriver.SetRetention(new TopicRetention(MaxMessages: 2));
+        var page = _topicDriver.Read(1)!;
         Assert.Equal(
             (TopicPageKind.OffsetOutOfRange, 2, 0),
             (page.Kind, page.NextCursor.NextOffset, page.CheckpointOffset)
         );
 
-        _topics.SaveCheckpoint(3);
-        page = _topics.Read(1)!;
+        _topicDriver.SaveCheckpoint(3);
+        page = _topicDriver.Read(1)!;
         Assert.Equal(
             (TopicPageKind.OffsetOutOfRange, 4, 3),
             (page.Kind, page.NextCursor.NextOffset, page.CheckpointOffset)
@@ -406,13 +420,16 @@ public sealed class TopicTests
     [InlineData(true)]
     public void A_cursor_is_rejected_by_another_cluster_with_the_same_history(bool isDeclared)
     {
-        var cursor = Bootstrap(wallClockMs: 1_800_000_000_000).Read("t", new TopicCursor(0, 1))!.NextCursor;
+        var cursor = Bootstrap(wallClockMs: 1_800_000_000_000).ReadPage("t", new TopicCursor(0, 1))!.NextCursor;
         Assert.InRange(cursor.TopicId, 1UL, TopicIds.Max);
-        Assert.Equal(TopicPageKind.OffsetOutOfRange, Bootstrap(wallClockMs: 1_800_000_000_001).Read("t", cursor)!.Kind);
+        Assert.Equal(
+            TopicPageKind.OffsetOutOfRange,
+            Bootstrap(wallClockMs: 1_800_000_000_001).ReadPage("t", cursor)!.Kind
+        );
 
         TopicTable Bootstrap(long wallClockMs)
         {
-            var driver = new StateDriver { WallClockMs = wallClockMs };
+            var driver = new StateMachineDriver { WallClockMs = wallClockMs };
             driver.Apply(new RaiseFeatureLevelCommand(2));
             if (isDeclared)
             {
@@ -427,42 +444,42 @@ public sealed class TopicTests
     [Fact]
     public void Recreated_topic_has_a_new_ID_and_no_old_consumers_keys_or_offsets()
     {
-        _topics.PublishTo("t", "k", "a", "b");
-        _topics.Apply(new SetConsumerOffsetCommand("t", "r", 2));
-        _topics.Apply(new SkipMessageCommand("t", 1));
-        _topics.SaveCheckpoint(1);
-        _topics.Apply(new CheckpointPartCommand("t", 9, 0, new byte[5]));
-        var cursor = new TopicCursor(_topics.Description.Id, 2);
-        Assert.Equal(CommandStatus.Ok, _topics.Apply(new RemoveTopicCommand("t")).Status);
+        _topicDriver.PublishTo("t", "k", "a", "b");
+        _topicDriver.Apply(new SetConsumerOffsetCommand("t", "r", 2));
+        _topicDriver.Apply(new SkipMessageCommand("t", 1));
+        _topicDriver.SaveCheckpoint(1);
+        _topicDriver.Apply(new CheckpointPartCommand("t", 9, 0, new byte[5]));
+        var cursor = new TopicCursor(_topicDriver.Description.Id, 2);
+        Assert.Equal(CommandStatus.Ok, _topicDriver.Apply(new RemoveTopicCommand("t")).Status);
         Assert.Equal(
             (0, 0, 0),
-            (_topics.State.Topics.Count, _topics.State.Topics.Bytes, _topics.State.IdempotencyKeyCount)
+            (_topicDriver.State.Topics.Count, _topicDriver.State.Topics.Bytes, _topicDriver.State.IdempotencyKeyCount)
         );
-        Assert.Equal(CommandStatus.NotFound, _topics.ApplyExpectingNoChange(new RemoveTopicCommand("t")));
+        Assert.Equal(CommandStatus.NotFound, _topicDriver.ApplyExpectingNoChange(new RemoveTopicCommand("t")));
 
-        Assert.Equal((1, 3), GetOffsetRange(_topics.PublishTo("t", "k", "x", "y", "z")));
-        var page = _topics.State.Topics.Read("t", cursor)!;
+        Assert.Equal((1, 3), GetOffsetRange(_topicDriver.PublishTo("t", "k", "x", "y", "z")));
+        var page = _topicDriver.State.Topics.ReadPage("t", cursor)!;
         Assert.Equal(
-            (TopicPageKind.OffsetOutOfRange, new TopicCursor(_topics.Description.Id, 1)),
+            (TopicPageKind.OffsetOutOfRange, new TopicCursor(_topicDriver.Description.Id, 1)),
             (page.Kind, page.NextCursor)
         );
-        Assert.NotEqual(cursor.TopicId, _topics.Description.Id);
-        Assert.Empty(_topics.Description.Consumers);
-        Assert.Equal("1x 2y 3z", _topics.FormatMessages());
+        Assert.NotEqual(cursor.TopicId, _topicDriver.Description.Id);
+        Assert.Empty(_topicDriver.Description.Consumers);
+        Assert.Equal("1x 2y 3z", _topicDriver.FormatMessages());
     }
 
     [Fact]
     public void Removed_topic_leaves_no_state()
     {
-        _topics.SetRetention(new TopicRetention(MaxAgeMs: 1000));
-        var hashBefore = _topics.State.ComputeDataHash();
+        _topicDriver.SetRetention(new TopicRetention(MaxAgeMs: 1000));
+        var hashBefore = _topicDriver.State.ComputeDataHash();
         for (var round = 0; round < 2; round++)
         {
-            _topics.Apply(new SetTopicCommand("u", new TopicRetention(MaxAgeMs: 10)));
-            _topics.PublishTo("u", "k", "a", "b");
-            _topics.Apply(new RemoveTopicCommand("u"));
-            Assert.Equal(hashBefore, _topics.State.ComputeDataHash());
-            _topics.Driver.TimeMs += 5000;
+            _topicDriver.Apply(new SetTopicCommand("u", new TopicRetention(MaxAgeMs: 10)));
+            _topicDriver.PublishTo("u", "k", "a", "b");
+            _topicDriver.Apply(new RemoveTopicCommand("u"));
+            Assert.Equal(hashBefore, _topicDriver.State.ComputeDataHash());
+            _topicDriver.Driver.TimeMs += 5000;
         }
     }
 
@@ -482,7 +499,7 @@ public sealed class TopicTests
                     workload.NextCommand()
                 );
                 var result = topics.Apply(command);
-                workload.Observe(command, result);
+                workload.ObserveResult(command, result);
                 var isRejected = result.Status is not (CommandStatus.Ok or CommandStatus.CheckpointOutdated);
                 var hasTrimmed =
                     result.Status == CommandStatus.MessageQuotaExceeded
@@ -510,11 +527,11 @@ internal sealed class TopicDriver
 
     public TopicDriver(StateLimits? limits = null)
     {
-        Driver = new StateDriver(limits ?? StateLimits.Default);
+        Driver = new StateMachineDriver(limits ?? StateLimits.Default);
         Apply(new RaiseFeatureLevelCommand(FeatureLevel.Topics));
     }
 
-    public StateDriver Driver { get; }
+    public StateMachineDriver Driver { get; }
 
     public OrdoState State => Driver.State;
 
@@ -573,14 +590,14 @@ internal sealed class TopicDriver
         return Apply(new SealCheckpointCommand("t", _uploadId, parts.Length, offset)).Status;
     }
 
-    public TopicPage? Read(long offset) => State.Topics.Read("t", new TopicCursor(0, offset));
+    public TopicPage? Read(long offset) => State.Topics.ReadPage("t", new TopicCursor(0, offset));
 
     /// <summary>All messages that are kept, each behind its offset.</summary>
     public string FormatMessages(string topic = "t") =>
         string.Join(
             ' ',
             (
-                State.Topics.Read(topic, new TopicCursor(0, State.Topics.Find(topic)!.FirstOffset))?.Messages ?? []
+                State.Topics.ReadPage(topic, new TopicCursor(0, State.Topics.Find(topic)!.FirstOffset))?.Messages ?? []
             ).Select(message =>
                 $"{message.Offset}{Encoding.ASCII.GetString(message.Data.Span)}{(message.IsSkipped ? "!" : "")}"
             )

@@ -14,7 +14,7 @@ internal sealed class TopicWorkload(ulong seed)
     public long NextWallClockMs() => _random.NextInRange(0, 1000);
 
     /// <summary>Tells what came of a command, so that later ones speak of offsets that there are.</summary>
-    public void Observe(Command command, CommandResult result)
+    public void ObserveResult(Command command, CommandResult result)
     {
         if (command is PublishCommand && result.Status == CommandStatus.Ok)
         {
@@ -28,7 +28,7 @@ internal sealed class TopicWorkload(ulong seed)
             >= 40 => new SetQuotasCommand(
                 Quotas.Default with
                 {
-                    TopicBytes = _random.NextBool(0.8) ? 900 : _random.NextInRange(0, 1200),
+                    MaxTopicBytes = _random.NextBool(0.8) ? 900 : _random.NextInRange(0, 1200),
                 }
             ),
             0 => new RaiseFeatureLevelCommand(FeatureLevel.Topics),

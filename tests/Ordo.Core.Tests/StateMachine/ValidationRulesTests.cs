@@ -61,10 +61,10 @@ public sealed class ValidationRulesTests
         Assert.All([0L, 1_000_000_001], step =>
             Assert.Equal("A step must be 1 to 1000000000.", SequenceRules.ValidateStep(step))
         );
-        Assert.All([1000L, 30 * StateDriver.DayMs], retentionMs =>
+        Assert.All([1000L, 30 * StateMachineDriver.DayMs], retentionMs =>
             Assert.Null(IdempotencyKeyRules.ValidateRetention(retentionMs))
         );
-        Assert.All([999L, (30 * StateDriver.DayMs) + 1], retentionMs =>
+        Assert.All([999L, (30 * StateMachineDriver.DayMs) + 1], retentionMs =>
             Assert.NotNull(IdempotencyKeyRules.ValidateRetention(retentionMs))
         );
     }

@@ -12,13 +12,13 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
     private readonly TemporaryFolder _folder = new();
     private readonly TestProcess?[] _processes;
     private readonly int _basePort;
-    private readonly bool _isSecure;
+    private readonly bool _usesTls;
     private string _dataDirectoryPrefix = "data";
-    private string _user = "";
+    private string _etcdctlUser = "";
 
     private EtcdTestCluster(int serverCount, bool isSecure)
     {
-        _isSecure = isSecure;
+        _usesTls = isSecure;
         if (isSecure)
         {
             SelfSignedCertificate.WriteTo(_folder.Path);
@@ -29,18 +29,18 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
     }
 
     /// <summary>Where clients reach them.</summary>
-    public string Addresses =>
+    public string ClientAddresses =>
         string.Join(
             ',',
             Enumerable
                 .Range(0, _processes.Length)
-                .Select(server => _isSecure ? GetClientUrl(server) : GetClientAddress(server))
+                .Select(server => _usesTls ? GetClientUrl(server) : GetClientAddress(server))
         );
 
     /// <summary>The certificate that the servers show, and want to see; its key is beside it.</summary>
     public string CertificatePath => Path.Combine(_folder.Path, "certificate.pem");
 
-    public string KeyPath => Path.Combine(_folder.Path, "key.pem");
+    public string PrivateKeyPath => Path.Combine(_folder.Path, "key.pem");
 
     /// <summary>Starts so many servers; skips the test where there is no etcd.</summary>
     /// <param name="isSecure">Whether they speak TLS, and only to who shows their own certificate.</param>
@@ -50,7 +50,7 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
         var etcd = new EtcdTestCluster(serverCount, isSecure);
         for (var server = 0; server < serverCount; server++)
         {
-            etcd.Start(server);
+            etcd.StartServer(server);
         }
 
         await etcd.WaitUntilReadyAsync();
@@ -67,7 +67,7 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
         file["etcd"] = new JsonObject(
             settings
                 .Select(setting => KeyValuePair.Create(setting.Key, (JsonNode?)setting.Value))
-                .Append(new("servers", Addresses))
+                .Append(new("servers", ClientAddresses))
         );
         File.WriteAllText(path, file.ToJsonString());
     }
@@ -101,19 +101,21 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
         await RunEtcdctlAsync("user", "add", clusterUser);
         await RunEtcdctlAsync("user", "grant-role", clusterUser.Split(':')[0], "cluster");
         await RunEtcdctlAsync("auth", "enable");
-        _user = rootUser;
+        _etcdctlUser = rootUser;
     }
 
     public Task WaitUntilReadyAsync() => RunEtcdctlAsync("get", "x");
 
     private Task<ProcessResult> TryRunEtcdctlAsync(params string[] arguments)
     {
-        string[] tls = _isSecure ? ["--cacert", CertificatePath, "--cert", CertificatePath, "--key", KeyPath] : [];
-        string[] user = _user.Length > 0 ? ["--user", _user] : [];
+        string[] tls = _usesTls
+            ? ["--cacert", CertificatePath, "--cert", CertificatePath, "--key", PrivateKeyPath]
+            : [];
+        string[] user = _etcdctlUser.Length > 0 ? ["--user", _etcdctlUser] : [];
         return TestProcess.RunAsync(
             _folder.Path,
             "etcdctl",
-            ["--endpoints", Addresses, .. tls, .. user, .. arguments],
+            ["--endpoints", ClientAddresses, .. tls, .. user, .. arguments],
             environment: new Dictionary<string, string> { ["ETCDCTL_API"] = "3" }
         );
     }
@@ -156,13 +158,13 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
         return floor > 1 && (long)oldest["kvs"]![0]!["create_revision"]! >= floor;
     }
 
-    public async Task KillAsync(int server)
+    public async Task KillServerAsync(int server)
     {
         await _processes[server]!.DisposeAsync();
         _processes[server] = null;
     }
 
-    public void Start(int server)
+    public void StartServer(int server)
     {
         string GetPeerUrl(int index) => $"http://127.0.0.1:{_basePort + (PortsPerServer * index) + 1}";
         _processes[server] = TestProcess.Start(
@@ -180,13 +182,13 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
                 "--advertise-client-urls",
                 GetClientUrl(server),
                 .. (string[])(
-                    _isSecure
+                    _usesTls
                         ?
                         [
                             "--cert-file",
                             CertificatePath,
                             "--key-file",
-                            KeyPath,
+                            PrivateKeyPath,
                             "--trusted-ca-file",
                             CertificatePath,
                             "--client-cert-auth",
@@ -204,9 +206,9 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
     }
 
     /// <summary>Sets the only server back to a snapshot that <c>snapshot save</c> made.</summary>
-    public async Task RestoreAsync(string snapshot)
+    public async Task RestoreSnapshotAsync(string snapshot)
     {
-        await KillAsync(0);
+        await KillServerAsync(0);
         _dataDirectoryPrefix = "restored";
         await RunEtcdctlAsync(
             "snapshot",
@@ -221,7 +223,7 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
             "--initial-advertise-peer-urls",
             $"http://127.0.0.1:{_basePort + 1}"
         );
-        Start(0);
+        StartServer(0);
         await WaitUntilReadyAsync();
     }
 
@@ -235,7 +237,7 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
         _folder.Dispose();
     }
 
-    private string GetClientUrl(int server) => $"{(_isSecure ? "https" : "http")}://{GetClientAddress(server)}";
+    private string GetClientUrl(int server) => $"{(_usesTls ? "https" : "http")}://{GetClientAddress(server)}";
 
     private string GetClientAddress(int server) => $"127.0.0.1:{_basePort + (PortsPerServer * server)}";
 }

@@ -34,7 +34,7 @@ internal sealed class MemberHttpClient(int id, string address) : IDisposable
     };
 
     /// <summary>The member's number.</summary>
-    public int Id { get; } = id;
+    public int MemberId { get; } = id;
 
     /// <summary>Its host and API port.</summary>
     public string Address { get; } = address;
@@ -78,10 +78,10 @@ internal sealed class MemberHttpClient(int id, string address) : IDisposable
         params (string Name, string Value)[] headers
     ) =>
         await TrySendAsync(method, path, headers)
-        ?? throw new InvalidOperationException($"Member {Id} did not answer {method} {path}.");
+        ?? throw new InvalidOperationException($"Member {MemberId} did not answer {method} {path}.");
 
     /// <summary>Asks for the next ids.</summary>
-    public Task<MemberResponse?> TryNextAsync(string sequence, string? idempotencyKey = null, int count = 1) =>
+    public Task<MemberResponse?> TryNextIdsAsync(string sequence, string? idempotencyKey = null, int count = 1) =>
         TrySendAsync(
             HttpMethod.Post,
             $"v1/sequences/{sequence}/next?count={count}",
@@ -89,9 +89,9 @@ internal sealed class MemberHttpClient(int id, string address) : IDisposable
         );
 
     /// <summary>Asks for the next ids, and must get an answer.</summary>
-    public async Task<MemberResponse> NextAsync(string sequence, string? idempotencyKey = null, int count = 1) =>
-        await TryNextAsync(sequence, idempotencyKey, count)
-        ?? throw new InvalidOperationException($"Member {Id} did not answer.");
+    public async Task<MemberResponse> NextIdsAsync(string sequence, string? idempotencyKey = null, int count = 1) =>
+        await TryNextIdsAsync(sequence, idempotencyKey, count)
+        ?? throw new InvalidOperationException($"Member {MemberId} did not answer.");
 
     /// <summary>
     /// Whether it says that it is ready: it knows a leader and has caught up with what was committed.
@@ -109,7 +109,7 @@ internal sealed class MemberHttpClient(int id, string address) : IDisposable
             leader = members.Zip(isLeader).FirstOrDefault(member => member.Second).First;
             return leader is not null;
         });
-        return leader!.Id;
+        return leader!.MemberId;
     }
 
     /// <inheritdoc/>
@@ -118,5 +118,5 @@ internal sealed class MemberHttpClient(int id, string address) : IDisposable
     private async Task<bool> IsLeaderAsync() =>
         await TrySendAsync(HttpMethod.Get, "v1/cluster") is { Status: HttpStatusCode.OK } response
         && response.Json.GetProperty("leader") is { ValueKind: JsonValueKind.Number } leader
-        && leader.GetInt32() == Id;
+        && leader.GetInt32() == MemberId;
 }

@@ -16,17 +16,17 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
     private OrdoServeCluster(int members, IReadOnlyDictionary<string, int>? storage)
     {
         var basePort = MemberPorts.AllocateBasePort(members);
-        Members =
+        MemberClients =
         [
             .. Enumerable.Range(1, members).Select(id => new MemberHttpClient(id, $"127.0.0.1:{basePort + (10 * id)}")),
         ];
-        var entries = Members.Select(member => new
+        var entries = MemberClients.Select(member => new
         {
-            id = member.Id,
+            id = member.MemberId,
             address = "127.0.0.1",
             apiPort = member.ApiPort,
             peerPort = member.PeerPort,
-            data = $"member-{member.Id}",
+            data = $"member-{member.MemberId}",
         });
         var file = new Dictionary<string, object>
         {
@@ -44,7 +44,7 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
     }
 
     /// <summary>The members, by number.</summary>
-    public IReadOnlyList<MemberHttpClient> Members { get; }
+    public IReadOnlyList<MemberHttpClient> MemberClients { get; }
 
     /// <summary>The folder that holds <c>ordo.json</c> and the data.</summary>
     public string Folder => _folder.Path;
@@ -69,8 +69,8 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
             {
                 prepare?.Invoke(cluster);
                 var initialMembers = cluster
-                    .Members.Take(membersToStart ?? members)
-                    .Select(member => member.Id)
+                    .MemberClients.Take(membersToStart ?? members)
+                    .Select(member => member.MemberId)
                     .ToList();
                 initialMembers.ForEach(member => cluster.StartMember(member));
                 await (initialMembers.Count > 0 ? cluster.WaitUntilReadyAsync(initialMembers) : Task.CompletedTask);
@@ -91,12 +91,12 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
     /// <summary>
     /// Whether a log line is a warning, other than the one about a peer that is slow to start on a busy machine.
     /// </summary>
-    public static bool IsWarning(string line) =>
+    public static bool IsWarningLogLine(string line) =>
         line.Contains(" warn: ", StringComparison.Ordinal)
         && !line.Contains(" is out of reach for ", StringComparison.Ordinal);
 
     /// <summary>Sets a section of <c>ordo.json</c>. A member reads the file when it starts.</summary>
-    public void Configure(string section, JsonObject settings)
+    public void SetConfigSection(string section, JsonObject settings)
     {
         var file = JsonNode.Parse(File.ReadAllText(ConfigPath))!;
         file[section] = settings;
@@ -104,7 +104,7 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
     }
 
     /// <summary>The member of a number.</summary>
-    public MemberHttpClient GetMember(int id) => Members[id - 1];
+    public MemberHttpClient GetMemberClient(int id) => MemberClients[id - 1];
 
     /// <summary>Where a member's data is.</summary>
     public string GetDataDirectory(int member) => Path.Combine(_folder.Path, $"member-{member}");
@@ -124,7 +124,7 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
     public IReadOnlyList<string> GetErrorLines(int member) => _processes[member].ErrorLines;
 
     /// <summary>Has a member run another <c>ordo</c> from its next start on.</summary>
-    public void SetExecutable(string executable, int member) => _executables[member] = executable;
+    public void SetMemberExecutable(string executable, int member) => _executables[member] = executable;
 
     /// <summary>Starts a member that does not run.</summary>
     public TestProcess StartMember(int id, bool bootstrap = true) =>
@@ -142,20 +142,20 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
         );
 
     /// <summary>Kills a member's process, as a crash does.</summary>
-    public Task KillAsync(int member) => _processes[member].DisposeAsync().AsTask();
+    public Task KillMemberAsync(int member) => _processes[member].DisposeAsync().AsTask();
 
     /// <summary>Waits until all members, or some of them, are ready.</summary>
     public async Task WaitUntilReadyAsync(params IReadOnlyList<int> members)
     {
-        foreach (var member in Members.Where(member => members.Count == 0 || members.Contains(member.Id)))
+        foreach (var member in MemberClients.Where(member => members.Count == 0 || members.Contains(member.MemberId)))
         {
-            var process = _processes[member.Id];
-            await Eventually.TrueAsync($"member {member.Id} is ready", async () =>
-                process.Exited.IsCompleted || await member.IsReadyAsync()
+            var process = _processes[member.MemberId];
+            await Eventually.TrueAsync($"member {member.MemberId} is ready", async () =>
+                process.ExitCodeTask.IsCompleted || await member.IsReadyAsync()
             );
             Assert.False(
-                process.Exited.IsCompleted,
-                $"Member {member.Id} ended: {string.Join(" | ", process.ErrorLines)}"
+                process.ExitCodeTask.IsCompleted,
+                $"Member {member.MemberId} ended: {string.Join(" | ", process.ErrorLines)}"
             );
         }
     }
@@ -163,7 +163,7 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
     /// <summary>Waits until the leader says that a member votes.</summary>
     public Task WaitUntilVoterAsync(int id) => Eventually.TrueAsync($"member {id} votes", async () =>
         {
-            var leader = GetMember(await WaitForLeaderAsync());
+            var leader = GetMemberClient(await WaitForLeaderAsync());
             var members = (await leader.SendAsync(HttpMethod.Get, "v1/cluster"))
                 .Json.GetProperty("members")
                 .EnumerateArray();
@@ -173,7 +173,7 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
         });
 
     /// <summary>The number of the leader, as soon as one says so of itself.</summary>
-    public Task<int> WaitForLeaderAsync() => MemberHttpClient.WaitForLeaderAsync(Members);
+    public Task<int> WaitForLeaderAsync() => MemberHttpClient.WaitForLeaderAsync(MemberClients);
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -183,7 +183,7 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
             await process.DisposeAsync();
         }
 
-        foreach (var member in Members)
+        foreach (var member in MemberClients)
         {
             member.Dispose();
         }

@@ -6,7 +6,7 @@ namespace Ordo.EndToEnd.Tests.Clusters;
 internal sealed class OrdoUpCluster : IAsyncDisposable
 {
     private readonly TemporaryFolder _folder = new();
-    private readonly string[] _options;
+    private readonly string[] _upArguments;
     private readonly int _basePort;
     private readonly int _memberCount;
 
@@ -14,8 +14,8 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
     {
         _memberCount = members;
         _basePort = MemberPorts.AllocateBasePort(members);
-        _options = options;
-        Members =
+        _upArguments = options;
+        MemberClients =
         [
             .. Enumerable
                 .Range(1, members)
@@ -25,7 +25,7 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
     }
 
     /// <summary>The members, by number.</summary>
-    public IReadOnlyList<MemberHttpClient> Members { get; }
+    public IReadOnlyList<MemberHttpClient> MemberClients { get; }
 
     /// <summary>The process of <c>ordo up</c> itself.</summary>
     public TestProcess UpProcess { get; private set; }
@@ -35,7 +35,10 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
 
     /// <summary>What tells the client verbs where this cluster is.</summary>
     public IReadOnlyDictionary<string, string> ClientEnvironment =>
-        new Dictionary<string, string> { ["ORDO_SERVER"] = string.Join(',', Members.Select(member => member.Address)) };
+        new Dictionary<string, string>
+        {
+            ["ORDO_SERVER"] = string.Join(',', MemberClients.Select(member => member.Address)),
+        };
 
     /// <summary>Starts a new cluster and waits until all its members are ready.</summary>
     public static Task<OrdoUpCluster> StartAsync(int members = 3, params string[] options) =>
@@ -49,14 +52,14 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
             }
             catch
             {
-                await cluster.StopAndDeleteAsync(waitForPorts: !cluster.UpProcess.Exited.IsCompleted);
+                await cluster.StopAndDeleteAsync(waitForPorts: !cluster.UpProcess.ExitCodeTask.IsCompleted);
                 cluster.UpProcess.ThrowIfPortInUse();
                 throw;
             }
         });
 
     /// <summary>The member of a number.</summary>
-    public MemberHttpClient GetMember(int id) => Members[id - 1];
+    public MemberHttpClient GetMemberClient(int id) => MemberClients[id - 1];
 
     /// <summary>
     /// Starts <c>ordo up</c> over the same data once more, after it has ended, and waits for all members or for some.
@@ -72,29 +75,30 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
 
         foreach (var member in membersToAwait)
         {
-            await Eventually.TrueAsync($"member {member} is ready", GetMember(member).IsReadyAsync);
+            await Eventually.TrueAsync($"member {member} is ready", GetMemberClient(member).IsReadyAsync);
         }
     }
 
     /// <summary>Runs a client verb against this cluster.</summary>
-    public Task<ProcessResult> RunOrdoAsync(params IReadOnlyList<string> arguments) => RunWithInputAsync("", arguments);
+    public Task<ProcessResult> RunOrdoAsync(params IReadOnlyList<string> arguments) =>
+        RunOrdoWithInputAsync("", arguments);
 
     /// <summary>Runs a client verb that must succeed, and gives what it printed.</summary>
-    public async Task<IReadOnlyList<string>> GetOutputAsync(params IReadOnlyList<string> arguments) =>
+    public async Task<IReadOnlyList<string>> RunOrdoAndGetOutputAsync(params IReadOnlyList<string> arguments) =>
         (await RunOrdoAsync(arguments)).AssertSuccess();
 
     /// <summary>Runs a client verb with some input.</summary>
-    public Task<ProcessResult> RunWithInputAsync(string input, params IReadOnlyList<string> arguments) =>
+    public Task<ProcessResult> RunOrdoWithInputAsync(string input, params IReadOnlyList<string> arguments) =>
         TestProcess.RunAsync(Folder, Repository.OrdoExecutable, arguments, ClientEnvironment, input);
 
     /// <summary>The number of the leader, as soon as one says so of itself.</summary>
-    public Task<int> WaitForLeaderAsync() => MemberHttpClient.WaitForLeaderAsync(Members);
+    public Task<int> WaitForLeaderAsync() => MemberHttpClient.WaitForLeaderAsync(MemberClients);
 
     /// <summary>The process of a member, as <c>up</c> last told.</summary>
-    public int GetProcessId(int member)
+    public int GetMemberProcessId(int member)
     {
         var processId = 0;
-        foreach (var upEvent in ReadEvents())
+        foreach (var upEvent in ReadJsonOutputEvents())
         {
             processId = upEvent.GetProperty("event").GetString() switch
             {
@@ -110,12 +114,12 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
     }
 
     /// <summary>The line with which <c>up</c> says that a member which ended can be started again.</summary>
-    public async Task<string> WaitForRestartCommandAsync(int member)
+    public async Task<string> WaitForPrintedRestartCommandAsync(int member)
     {
         string? line = null;
         await Eventually.TrueAsync($"the end of member {member}", () =>
         {
-            var exitEvent = ReadEvents()
+            var exitEvent = ReadJsonOutputEvents()
                 .LastOrDefault(upEvent =>
                     upEvent.GetProperty("event").GetString() == "ended"
                     && upEvent.GetProperty("member").GetInt32() == member
@@ -127,7 +131,7 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
     }
 
     /// <summary>Kills a member's process, as a crash does.</summary>
-    public void KillMember(int member) => UnixProcess.Kill(GetProcessId(member));
+    public void KillMember(int member) => UnixProcess.Kill(GetMemberProcessId(member));
 
     /// <summary>Waits until all members are ready.</summary>
     public async Task WaitUntilReadyAsync()
@@ -135,9 +139,9 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
         await UpProcess.WaitForOutputLineAsync(line => line.Contains("\"ready\"", StringComparison.Ordinal));
 
         // If a member starts slowly, `up` reports readiness as soon as there is a quorum.
-        foreach (var member in Members)
+        foreach (var member in MemberClients)
         {
-            await Eventually.TrueAsync($"member {member.Id} is ready", member.IsReadyAsync);
+            await Eventually.TrueAsync($"member {member.MemberId} is ready", member.IsReadyAsync);
         }
     }
 
@@ -156,7 +160,7 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
             await Eventually.TrueAsync("the end of all members", () => MemberPorts.AreFree(_basePort, _memberCount));
         }
 
-        foreach (var member in Members)
+        foreach (var member in MemberClients)
         {
             member.Dispose();
         }
@@ -167,9 +171,9 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
     private TestProcess StartUpProcess() =>
         TestProcess.StartOrdo(
             _folder.Path,
-            ["up", "--json", "--members", $"{_memberCount}", "--base-port", $"{_basePort}", .. _options]
+            ["up", "--json", "--members", $"{_memberCount}", "--base-port", $"{_basePort}", .. _upArguments]
         );
 
-    private IEnumerable<JsonElement> ReadEvents() =>
+    private IEnumerable<JsonElement> ReadJsonOutputEvents() =>
         UpProcess.OutputLines.Select(line => JsonDocument.Parse(line).RootElement);
 }

@@ -14,19 +14,20 @@ internal sealed class TmpfsDisk : IDisposable
     {
         Directory.CreateDirectory(path);
         Prerequisite.Require(
-            Run("mount", "-t", "tmpfs", "-o", $"size={mebibytes}m", "none", path) == 0,
+            RunProgram("mount", "-t", "tmpfs", "-o", $"size={mebibytes}m", "none", path) == 0,
             "permission to mount a file system"
         );
         return new TmpfsDisk(path);
     }
 
     /// <summary>Gives it another size.</summary>
-    public void Resize(int mebibytes) => Assert.Equal(0, Run("mount", "-o", $"remount,size={mebibytes}m", _path));
+    public void Resize(int mebibytes) =>
+        Assert.Equal(0, RunProgram("mount", "-o", $"remount,size={mebibytes}m", _path));
 
     /// <inheritdoc/>
-    public void Dispose() => Run("umount", "--lazy", _path);
+    public void Dispose() => RunProgram("umount", "--lazy", _path);
 
-    private static int Run(string program, params string[] arguments)
+    private static int RunProgram(string program, params string[] arguments)
     {
         using var process = Process.Start(
             new ProcessStartInfo(program, arguments) { UseShellExecute = false, RedirectStandardError = true }

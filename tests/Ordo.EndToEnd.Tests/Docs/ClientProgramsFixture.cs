@@ -24,7 +24,7 @@ public sealed class ClientProgramsFixture : IDisposable
     /// <summary>
     /// Makes a language's program unless that was done before. False where its tools are not installed.
     /// </summary>
-    internal async Task<bool> TryBuildAsync(ClientsPage.LanguageSection section)
+    internal async Task<bool> TryBuildProgramAsync(ClientsDocPage.LanguageSection section)
     {
         if (_buildFolders.ContainsKey(section.Language))
         {
@@ -34,7 +34,7 @@ public sealed class ClientProgramsFixture : IDisposable
         var folder = new TemporaryFolder();
         if (
             PrerequisiteChecks.TryGetValue(section.Language.Split(' ')[^1], out var check)
-            && (await RunAsync(folder.Path, check)).ExitCode != 0
+            && (await RunCommandAsync(folder.Path, check)).ExitCode != 0
         )
         {
             folder.Dispose();
@@ -43,7 +43,7 @@ public sealed class ClientProgramsFixture : IDisposable
 
         _buildFolders[section.Language] = folder;
         File.CreateSymbolicLink(Path.Combine(folder.Path, "proto"), Path.Combine(Repository.Root, "proto"));
-        foreach (var file in section.Files)
+        foreach (var file in section.SourceFiles)
         {
             File.Copy(Path.Combine(Repository.Root, "docs", file), Path.Combine(folder.Path, Path.GetFileName(file)));
         }
@@ -57,7 +57,7 @@ public sealed class ClientProgramsFixture : IDisposable
             }
             else
             {
-                (await RunAsync(folder.Path, command)).AssertSuccess();
+                (await RunCommandAsync(folder.Path, command)).AssertSuccess();
             }
         }
 
@@ -67,7 +67,7 @@ public sealed class ClientProgramsFixture : IDisposable
     /// <summary>
     /// Starts a language's program, which was made, with the page's last command and perhaps an argument behind it.
     /// </summary>
-    internal TestProcess Start(ClientsPage.LanguageSection section, string servers, string argument = "")
+    internal TestProcess StartProgram(ClientsDocPage.LanguageSection section, string servers, string argument = "")
     {
         var command = section.Commands[^1];
         var folder = _buildFolders[section.Language].Path;
@@ -82,7 +82,7 @@ public sealed class ClientProgramsFixture : IDisposable
             folder = Repository.Root;
         }
 
-        return Start(folder, $"{command} {argument}", servers);
+        return StartProgram(folder, $"{command} {argument}", servers);
     }
 
     /// <inheritdoc/>
@@ -94,7 +94,7 @@ public sealed class ClientProgramsFixture : IDisposable
         }
     }
 
-    private static TestProcess Start(string folder, string command, string servers) =>
+    private static TestProcess StartProgram(string folder, string command, string servers) =>
         TestProcess.Start(
             folder,
             "/bin/bash",
@@ -102,9 +102,9 @@ public sealed class ClientProgramsFixture : IDisposable
             new Dictionary<string, string> { ["PATH"] = SearchPath, ["ORDO_SERVER"] = servers }
         );
 
-    private static async Task<ProcessResult> RunAsync(string folder, string command)
+    private static async Task<ProcessResult> RunCommandAsync(string folder, string command)
     {
-        await using var process = Start(folder, command, servers: "");
+        await using var process = StartProgram(folder, command, servers: "");
         return await process.WaitForResultAsync();
     }
 }

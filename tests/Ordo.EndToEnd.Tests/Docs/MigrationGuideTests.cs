@@ -16,7 +16,13 @@ public sealed partial class MigrationGuideTests
     {
         await using var postgres = await PostgresServer.StartAsync();
         await postgres.QueryAsync($"CREATE SEQUENCE invoices_number CYCLE {setupSql}");
-        await AssertSequenceLocksAsync(postgres, ReadSqlBlocks("postgresql")[0], "invoices_number", "41", isNew);
+        await AssertLockedSequenceIssuesNoValuesAsync(
+            postgres,
+            ReadSqlBlocks("postgresql")[0],
+            "invoices_number",
+            "41",
+            isNew
+        );
     }
 
     [Theory]
@@ -26,7 +32,7 @@ public sealed partial class MigrationGuideTests
     {
         await using var postgres = await PostgresServer.StartAsync();
         await postgres.QueryAsync($"CREATE SEQUENCE \"EntityFrameworkHiLoSequence\" INCREMENT 100 {setupSql}");
-        await AssertSequenceLocksAsync(
+        await AssertLockedSequenceIssuesNoValuesAsync(
             postgres,
             [.. ReadSqlBlocks("hilo")[0].Skip(1)],
             "\"EntityFrameworkHiLoSequence\"",
@@ -130,7 +136,7 @@ public sealed partial class MigrationGuideTests
     }
 
     /// <summary>Reads and locks as the page says, with its numbers.</summary>
-    private static async Task AssertSequenceLocksAsync(
+    private static async Task AssertLockedSequenceIssuesNoValuesAsync(
         PostgresServer postgres,
         IReadOnlyList<string> statements,
         string sequence,

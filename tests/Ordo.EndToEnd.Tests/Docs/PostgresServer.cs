@@ -57,7 +57,7 @@ internal sealed class PostgresServer : IAsyncDisposable
         if (_server is not null)
         {
             UnixProcess.Terminate(_server.Id); // It clears away what it shares with its processes.
-            await _server.Exited.WaitAsync(Eventually.DefaultTimeout, CancellationToken.None);
+            await _server.ExitCodeTask.WaitAsync(Eventually.DefaultTimeout, CancellationToken.None);
             await _server.DisposeAsync();
         }
 
@@ -107,8 +107,8 @@ internal sealed class PostgresServer : IAsyncDisposable
             )
         );
         await Eventually.TrueAsync("PostgreSQL answers", async () =>
-            _server.Exited.IsCompleted || await QueryAsync("SELECT 1") == "1"
+            _server.ExitCodeTask.IsCompleted || await QueryAsync("SELECT 1") == "1"
         );
-        Assert.False(_server.Exited.IsCompleted, string.Join(" | ", _server.ErrorLines));
+        Assert.False(_server.ExitCodeTask.IsCompleted, string.Join(" | ", _server.ErrorLines));
     }
 }

@@ -8,7 +8,7 @@ namespace Ordo.EndToEnd.Tests.ExactlyOnce;
 /// </summary>
 public sealed class ExactlyOnceTests
 {
-    private const string Sequence = "once";
+    private const string SequenceName = "once";
 
     /// <summary>The longest name and key: a log of 9 MiB is full after some 20 000 of them.</summary>
     private static readonly string LongSequenceName = new('n', 200);
@@ -26,19 +26,23 @@ public sealed class ExactlyOnceTests
     public async Task Retries_return_the_same_IDs_after_the_leader_is_killed()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3, SmallLogSettings);
-        var requests = await RequestReplayer.OpenAsync(cluster.GetMember(1), Sequence);
-        await requests.SendNewAsync(cluster.Members);
-        await requests.AssertRetriesReturnSameIdsAsync(cluster.Members);
+        var requests = await RequestReplayer.OpenSessionAsync(cluster.GetMemberClient(1), SequenceName);
+        await requests.SendNewRequestsAsync(cluster.MemberClients);
+        await requests.AssertRetriesReturnSameIdsAsync(cluster.MemberClients);
 
         var killedMember = await cluster.WaitForLeaderAsync();
-        await cluster.KillAsync(killedMember);
+        await cluster.KillMemberAsync(killedMember);
         await cluster.WaitForLeaderAsync();
-        await requests.AssertRetriesReturnSameIdsAsync(cluster.Members.Where(member => member.Id != killedMember));
-        await requests.AssertKeyReuseRejectedAsync(cluster.Members.Where(member => member.Id != killedMember));
+        await requests.AssertRetriesReturnSameIdsAsync(
+            cluster.MemberClients.Where(member => member.MemberId != killedMember)
+        );
+        await requests.AssertKeyReuseRejectedAsync(
+            cluster.MemberClients.Where(member => member.MemberId != killedMember)
+        );
 
         cluster.StartMember(killedMember);
         await cluster.WaitUntilReadyAsync();
-        await requests.AssertRetriesReturnSameIdsAsync(cluster.Members);
+        await requests.AssertRetriesReturnSameIdsAsync(cluster.MemberClients);
         await AssertNoExtraIdsIssuedAsync(cluster, requests);
     }
 
@@ -46,18 +50,18 @@ public sealed class ExactlyOnceTests
     public async Task Retries_return_the_same_IDs_after_all_members_are_killed()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3, SmallLogSettings);
-        var requests = await RequestReplayer.OpenAsync(cluster.GetMember(1), Sequence);
-        await requests.SendNewAsync(cluster.Members);
+        var requests = await RequestReplayer.OpenSessionAsync(cluster.GetMemberClient(1), SequenceName);
+        await requests.SendNewRequestsAsync(cluster.MemberClients);
 
-        await Task.WhenAll(cluster.Members.Select(member => cluster.KillAsync(member.Id)));
-        foreach (var member in cluster.Members)
+        await Task.WhenAll(cluster.MemberClients.Select(member => cluster.KillMemberAsync(member.MemberId)));
+        foreach (var member in cluster.MemberClients)
         {
-            cluster.StartMember(member.Id);
+            cluster.StartMember(member.MemberId);
         }
 
         await cluster.WaitUntilReadyAsync();
-        await requests.AssertRetriesReturnSameIdsAsync(cluster.Members);
-        await requests.AssertKeyReuseRejectedAsync(cluster.Members);
+        await requests.AssertRetriesReturnSameIdsAsync(cluster.MemberClients);
+        await requests.AssertKeyReuseRejectedAsync(cluster.MemberClients);
         await AssertNoExtraIdsIssuedAsync(cluster, requests);
     }
 
@@ -65,22 +69,22 @@ public sealed class ExactlyOnceTests
     public async Task Retries_return_the_same_IDs_after_compaction_and_snapshot_install()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3, SmallLogSettings);
-        var requests = await RequestReplayer.OpenAsync(cluster.GetMember(1), Sequence);
-        await requests.SendNewAsync(cluster.Members);
+        var requests = await RequestReplayer.OpenSessionAsync(cluster.GetMemberClient(1), SequenceName);
+        await requests.SendNewRequestsAsync(cluster.MemberClients);
         var lagging = await cluster.WaitForLeaderAsync() % 3 + 1;
-        var others = cluster.Members.Where(member => member.Id != lagging).ToList();
-        await cluster.KillAsync(lagging);
+        var others = cluster.MemberClients.Where(member => member.MemberId != lagging).ToList();
+        await cluster.KillMemberAsync(lagging);
         var lastIndex = (await ReadLogIndexesAsync(cluster, lagging)).Max();
 
         await FillLogUntilAsync("the logs are cut", others, () =>
-            others.TrueForAll(member => !File.Exists(GetFirstSegmentPath(cluster, member.Id)))
+            others.TrueForAll(member => !File.Exists(GetFirstSegmentPath(cluster, member.MemberId)))
         );
         await requests.AssertRetriesReturnSameIdsAsync(others);
 
         cluster.StartMember(lagging);
         await cluster.WaitUntilReadyAsync();
-        await requests.AssertRetriesReturnSameIdsAsync(cluster.Members);
-        await requests.AssertKeyReuseRejectedAsync(cluster.Members);
+        await requests.AssertRetriesReturnSameIdsAsync(cluster.MemberClients);
+        await requests.AssertKeyReuseRejectedAsync(cluster.MemberClients);
         var indexes = await ReadLogIndexesAsync(cluster, lagging);
         Assert.True(
             indexes.Contains(lastIndex) && !indexes.Contains(lastIndex + 1),
@@ -88,10 +92,10 @@ public sealed class ExactlyOnceTests
         );
 
         // What the snapshot brought survives a restart of its own.
-        await cluster.KillAsync(lagging);
+        await cluster.KillMemberAsync(lagging);
         cluster.StartMember(lagging);
         await cluster.WaitUntilReadyAsync();
-        await requests.AssertRetriesReturnSameIdsAsync([cluster.GetMember(lagging)]);
+        await requests.AssertRetriesReturnSameIdsAsync([cluster.GetMemberClient(lagging)]);
         await AssertNoExtraIdsIssuedAsync(cluster, requests);
     }
 
@@ -100,24 +104,27 @@ public sealed class ExactlyOnceTests
     {
         const int rounds = 50;
         await using var cluster = await OrdoServeCluster.StartAsync(3, SmallLogSettings);
-        var requests = await RequestReplayer.OpenAsync(cluster.GetMember(1), Sequence);
+        var requests = await RequestReplayer.OpenSessionAsync(cluster.GetMemberClient(1), SequenceName);
         for (var round = 0; round < rounds; round++)
         {
             var headers =
                 round % 2 == 0 ? RequestReplayer.CreateIdempotencyKeyHeaders() : requests.CreateSessionHeaders();
-            var (firstMember, secondMember) = (cluster.Members[round % 3], cluster.Members[(round + 1) % 3]);
+            var (firstMember, secondMember) = (
+                cluster.MemberClients[round % 3],
+                cluster.MemberClients[(round + 1) % 3]
+            );
             var responses = await Task.WhenAll(
-                requests.SendAsync(firstMember, 2, headers),
-                requests.SendAsync(secondMember, 2, headers)
+                requests.SendWithRetriesAsync(firstMember, 2, headers),
+                requests.SendWithRetriesAsync(secondMember, 2, headers)
             );
             Assert.Equal([(round * 2) + 1, (round * 2) + 1], responses.Select(response => response.FirstId));
         }
 
-        Assert.Equal((rounds * 2) + 1, (await cluster.GetMember(1).NextAsync(Sequence)).FirstId);
+        Assert.Equal((rounds * 2) + 1, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).FirstId);
     }
 
     private static async Task AssertNoExtraIdsIssuedAsync(OrdoServeCluster cluster, RequestReplayer requests) =>
-        Assert.Equal(requests.IssuedIdCount + 1, (await cluster.GetMember(2).NextAsync(Sequence)).FirstId);
+        Assert.Equal(requests.IssuedIdCount + 1, (await cluster.GetMemberClient(2).NextIdsAsync(SequenceName)).FirstId);
 
     private static string GetFirstSegmentPath(OrdoServeCluster cluster, int member) =>
         Path.Combine(cluster.GetDataDirectory(member), "wal-0000000000000001.log");
@@ -150,7 +157,7 @@ public sealed class ExactlyOnceTests
     {
         while (!stop.IsCancellationRequested)
         {
-            await member.NextAsync(LongSequenceName, $"{Guid.NewGuid():N}".PadRight(200, 'k'));
+            await member.NextIdsAsync(LongSequenceName, $"{Guid.NewGuid():N}".PadRight(200, 'k'));
         }
     }
 

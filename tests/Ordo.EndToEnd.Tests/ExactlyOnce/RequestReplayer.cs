@@ -6,8 +6,8 @@ namespace Ordo.EndToEnd.Tests.ExactlyOnce;
 /// <summary>A request that can be told from all others, and the ids it got first.</summary>
 /// <param name="Headers">Its key, or its session and number.</param>
 /// <param name="FirstId">The first id it got.</param>
-/// <param name="Count">How many ids it asks for.</param>
-internal sealed record RecordedRequest((string Name, string Value)[] Headers, long FirstId, int Count);
+/// <param name="IdCount">How many ids it asks for.</param>
+internal sealed record RecordedRequest((string Name, string Value)[] Headers, long FirstId, int IdCount);
 
 /// <summary>Sends requests with keys and with session numbers, and sends them all again to every member.</summary>
 internal sealed class RequestReplayer(string sequence, long session)
@@ -18,10 +18,10 @@ internal sealed class RequestReplayer(string sequence, long session)
     private int _nextRequestNumber = 1;
 
     /// <summary>How many ids all requests together have got.</summary>
-    public int IssuedIdCount => _requests.Sum(request => request.Count);
+    public int IssuedIdCount => _requests.Sum(request => request.IdCount);
 
     /// <summary>Opens a session through a member.</summary>
-    public static async Task<RequestReplayer> OpenAsync(MemberHttpClient member, string sequence)
+    public static async Task<RequestReplayer> OpenSessionAsync(MemberHttpClient member, string sequence)
     {
         var response = await member.SendAsync(HttpMethod.Post, "v1/sessions");
         Assert.Equal(HttpStatusCode.Created, response.Status);
@@ -29,14 +29,14 @@ internal sealed class RequestReplayer(string sequence, long session)
     }
 
     /// <summary>Sends new requests of both kinds through each member, for one id and for more.</summary>
-    public async Task SendNewAsync(IEnumerable<MemberHttpClient> members)
+    public async Task SendNewRequestsAsync(IEnumerable<MemberHttpClient> members)
     {
         foreach (var member in members)
         {
             for (var count = 1; count <= 4; count++)
             {
-                await SendNewAsync(member, count, CreateIdempotencyKeyHeaders());
-                await SendNewAsync(member, count, CreateSessionHeaders());
+                await SendNewRequestsAsync(member, count, CreateIdempotencyKeyHeaders());
+                await SendNewRequestsAsync(member, count, CreateSessionHeaders());
             }
         }
     }
@@ -55,13 +55,13 @@ internal sealed class RequestReplayer(string sequence, long session)
         {
             foreach (var request in _requests)
             {
-                var response = await SendAsync(member, request.Count, request.Headers);
+                var response = await SendWithRetriesAsync(member, request.IdCount, request.Headers);
                 Assert.True(
                     response.Status == HttpStatusCode.OK,
-                    $"Member {member.Id}, {string.Join(", ", request.Headers)}: {response.Body}"
+                    $"Member {member.MemberId}, {string.Join(", ", request.Headers)}: {response.Body}"
                 );
                 Assert.Equal(request.FirstId, response.FirstId);
-                Assert.Equal(request.FirstId + request.Count - 1, response.Json.GetProperty("last").GetInt64());
+                Assert.Equal(request.FirstId + request.IdCount - 1, response.Json.GetProperty("last").GetInt64());
             }
         }
     }
@@ -70,11 +70,15 @@ internal sealed class RequestReplayer(string sequence, long session)
     /// Requests IDs from a member. Like a real client, it repeats the request with the same headers while the cluster
     /// is unavailable or the outcome is unknown.
     /// </summary>
-    public async Task<MemberResponse> SendAsync(MemberHttpClient member, int count, (string, string)[] headers)
+    public async Task<MemberResponse> SendWithRetriesAsync(
+        MemberHttpClient member,
+        int count,
+        (string, string)[] headers
+    )
     {
         MemberResponse? response = null;
         await Eventually.TrueAsync(
-            () => $"a final response from member {member.Id}, not {response}",
+            () => $"a final response from member {member.MemberId}, not {response}",
             async () =>
             {
                 response = await member.SendAsync(
@@ -95,12 +99,14 @@ internal sealed class RequestReplayer(string sequence, long session)
         {
             foreach (var request in _requests.Where(request => request.Headers.Length == 1))
             {
-                var response = await SendAsync(member, request.Count + 1, request.Headers);
+                var response = await SendWithRetriesAsync(member, request.IdCount + 1, request.Headers);
                 Assert.Equal(HttpStatusCode.UnprocessableEntity, response.Status);
             }
         }
     }
 
-    private async Task SendNewAsync(MemberHttpClient member, int count, (string, string)[] headers) =>
-        _requests.Add(new RecordedRequest(headers, (await SendAsync(member, count, headers)).FirstId, count));
+    private async Task SendNewRequestsAsync(MemberHttpClient member, int count, (string, string)[] headers) =>
+        _requests.Add(
+            new RecordedRequest(headers, (await SendWithRetriesAsync(member, count, headers)).FirstId, count)
+        );
 }

@@ -21,7 +21,7 @@ internal sealed class CallHistory(IReadOnlyList<CallRecord> calls)
     public void AssertGapFree()
     {
         var expected = 1L;
-        foreach (var id in calls.Select(call => call.Id).Order())
+        foreach (var id in calls.Select(call => call.IssuedId).Order())
         {
             Assert.True(id == expected, $"After {expected - 1} comes {id} of {Count}.");
             expected++;
@@ -38,10 +38,13 @@ internal sealed class CallHistory(IReadOnlyList<CallRecord> calls)
         {
             for (; completed < byCompletion.Count && byCompletion[completed].CompletedAt < call.StartedAt; completed++)
             {
-                maxCompletedId = Math.Max(maxCompletedId, byCompletion[completed].Id);
+                maxCompletedId = Math.Max(maxCompletedId, byCompletion[completed].IssuedId);
             }
 
-            Assert.True(call.Id > maxCompletedId, $"Id {call.Id} was asked for after somebody had {maxCompletedId}.");
+            Assert.True(
+                call.IssuedId > maxCompletedId,
+                $"Id {call.IssuedId} was asked for after somebody had {maxCompletedId}."
+            );
         }
     }
 

@@ -7,7 +7,7 @@ namespace Ordo.EndToEnd.Tests.Failover;
 /// <summary>What Ordo is for: ids without a gap while leaders are killed.</summary>
 public sealed class FailoverTests
 {
-    private const string Sequence = "invoices";
+    private const string SequenceName = "invoices";
     private const int CallersPerMember = 4;
     private const int ClientLibraryCallerCount = 48;
 
@@ -26,13 +26,13 @@ public sealed class FailoverTests
         await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes", "--restart");
         var startedAt = Stopwatch.GetTimestamp();
         var callers = Enumerable
-            .Range(0, cluster.Members.Count * CallersPerMember)
-            .Select(number => HttpCallerFactory.Create(number, cluster.Members, Sequence))
+            .Range(0, cluster.MemberClients.Count * CallersPerMember)
+            .Select(number => HttpCallerFactory.Create(number, cluster.MemberClients, SequenceName))
             .ToList();
         var (history, kills) = await RunLoadWhileKillingLeadersAsync(cluster, callers, killCount, idCount);
         var elapsed = Stopwatch.GetElapsedTime(startedAt);
 
-        SaveLog("failover-http.log", cluster, history, kills);
+        SaveMeasurementLog("failover-http.log", cluster, history, kills);
         history.AssertGapFree();
         history.AssertRealTimeOrder();
         var next = await CrashAndRestartAllAsync(cluster);
@@ -77,7 +77,7 @@ public sealed class FailoverTests
 
         history.AssertGapFree();
         history.AssertRealTimeOrder();
-        SaveLog("failover-client.log", cluster, history, kills);
+        SaveMeasurementLog("failover-client.log", cluster, history, kills);
         var failoverTimes = kills
             .Select(kill => history.GetFailoverTime(kill.KilledAt, kill.ExitedAt))
             .Order()
@@ -97,7 +97,7 @@ public sealed class FailoverTests
         new(
             new OrdoClientOptions
             {
-                Endpoints = [$"127.0.0.1:{cluster.Members[memberIndex].ApiPort}"],
+                Endpoints = [$"127.0.0.1:{cluster.MemberClients[memberIndex].ApiPort}"],
                 Timeout = Eventually.DefaultTimeout,
             }
         );
@@ -108,7 +108,7 @@ public sealed class FailoverTests
     /// </summary>
     private static LoadCaller CreateClientLibraryCaller(IOrdoClient client, int number)
     {
-        var sequence = client.GetSequence(Sequence);
+        var sequence = client.GetSequence(SequenceName);
         return new LoadCaller(async n =>
         {
             if ((n + number) % 64 != 0)
@@ -157,7 +157,7 @@ public sealed class FailoverTests
             await WaitWhileLoadRunsAsync(callers, KillInterval);
             await Eventually.TrueAsync(
                 $"{idCount} ids",
-                () => callers.Sum(caller => caller.Count) >= idCount,
+                () => callers.Sum(caller => caller.CompletedCallCount) >= idCount,
                 TimeSpan.FromMinutes(5)
             );
         }
@@ -174,13 +174,13 @@ public sealed class FailoverTests
     private static async Task<LeaderKill> KillLeaderAsync(OrdoUpCluster cluster)
     {
         var leader = await cluster.WaitForLeaderAsync();
-        var process = cluster.GetProcessId(leader);
+        var process = cluster.GetMemberProcessId(leader);
         var (killedAt, wallClockTime) = (Stopwatch.GetTimestamp(), DateTimeOffset.UtcNow);
         UnixProcess.Kill(process);
         await Eventually.TrueAsync($"member {leader} is gone", () => UnixProcess.HasExited(process));
         var kill = new LeaderKill(leader, killedAt, Stopwatch.GetTimestamp(), wallClockTime);
-        await Eventually.TrueAsync($"member {leader} runs again", () => cluster.GetProcessId(leader) != process);
-        await Eventually.TrueAsync($"member {leader} has caught up", cluster.GetMember(leader).IsReadyAsync);
+        await Eventually.TrueAsync($"member {leader} runs again", () => cluster.GetMemberProcessId(leader) != process);
+        await Eventually.TrueAsync($"member {leader} has caught up", cluster.GetMemberClient(leader).IsReadyAsync);
         return kill;
     }
 
@@ -195,19 +195,19 @@ public sealed class FailoverTests
 
     private static async Task<long> CrashAndRestartAllAsync(OrdoUpCluster cluster)
     {
-        var processes = cluster.Members.Select(member => cluster.GetProcessId(member.Id)).ToList();
+        var processes = cluster.MemberClients.Select(member => cluster.GetMemberProcessId(member.MemberId)).ToList();
         UnixProcess.Suspend(cluster.UpProcess.Id); // While it is stopped, it neither restarts nor reaps its members.
         processes.ForEach(UnixProcess.Kill);
         UnixProcess.Kill(cluster.UpProcess.Id);
-        await Eventually.TrueAsync("all ports are free", () => MemberPorts.AreFree(cluster.Members));
+        await Eventually.TrueAsync("all ports are free", () => MemberPorts.AreFree(cluster.MemberClients));
         await cluster.RestartAsync();
-        return (await cluster.GetMember(2).NextAsync(Sequence)).FirstId;
+        return (await cluster.GetMemberClient(2).NextIdsAsync(SequenceName)).FirstId;
     }
 
     /// <summary>
     /// What the members said of themselves, and the kills among it: for whoever wants to know what made a gap long.
     /// </summary>
-    private static void SaveLog(
+    private static void SaveMeasurementLog(
         string name,
         OrdoUpCluster cluster,
         CallHistory history,

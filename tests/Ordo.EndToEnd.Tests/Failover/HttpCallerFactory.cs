@@ -9,9 +9,9 @@ namespace Ordo.EndToEnd.Tests.Failover;
 internal static class HttpCallerFactory
 {
     public static LoadCaller Create(int callerIndex, IReadOnlyList<MemberHttpClient> members, string sequence) =>
-        new(n => NextWithRetryAsync(callerIndex, $"{callerIndex}-{n}", members, sequence));
+        new(n => NextIdWithRetryAsync(callerIndex, $"{callerIndex}-{n}", members, sequence));
 
-    private static async Task<(long Id, int Retries)> NextWithRetryAsync(
+    private static async Task<(long Id, int Retries)> NextIdWithRetryAsync(
         int callerIndex,
         string key,
         IReadOnlyList<MemberHttpClient> members,
@@ -22,7 +22,7 @@ internal static class HttpCallerFactory
         var startedAt = Stopwatch.GetTimestamp();
         for (var attempt = 0; ; attempt++)
         {
-            var response = await members[(callerIndex + attempt) % members.Count].TryNextAsync(sequence, key);
+            var response = await members[(callerIndex + attempt) % members.Count].TryNextIdsAsync(sequence, key);
             if (response is { IsRetryable: false })
             {
                 return (response.FirstId, attempt);

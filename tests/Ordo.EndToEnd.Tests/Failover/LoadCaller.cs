@@ -3,24 +3,24 @@ using System.Diagnostics;
 namespace Ordo.EndToEnd.Tests.Failover;
 
 /// <summary>One id that a caller got.</summary>
-/// <param name="Id">The id.</param>
+/// <param name="IssuedId">The id.</param>
 /// <param name="StartedAt">When the caller asked first, in ticks of the stopwatch.</param>
 /// <param name="CompletedAt">When it had the id.</param>
 /// <param name="Retries">How often it had to ask again.</param>
-internal readonly record struct CallRecord(long Id, long StartedAt, long CompletedAt, int Retries);
+internal readonly record struct CallRecord(long IssuedId, long StartedAt, long CompletedAt, int Retries);
 
 /// <summary>
 /// Asks for one id at a time until it is told to stop; <paramref name="requestNextId"/> gets the number of the call, and gives
 /// the id and how often it had to ask again.
 /// </summary>
-internal sealed class LoadCaller(Func<int, Task<(long Id, int Retries)>> requestNextId)
+internal sealed class LoadCaller(Func<int, Task<(long IssuedId, int Retries)>> requestNextId)
 {
     private readonly List<CallRecord> _calls = [];
     private readonly Lock _lock = new();
     private long _lastCallStartedAt;
 
     /// <summary>How many ids it has.</summary>
-    public int Count
+    public int CompletedCallCount
     {
         get
         {

@@ -14,7 +14,7 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
     : IClassFixture<ChromiumFixture>,
         IClassFixture<LabServerFixture>
 {
-    private const string InitialFragment = "#seed=7&members=5";
+    private const string InitialUrlFragment = "#seed=7&members=5";
 
     /// <summary>Tours of machines with an injected bug, and the invariant that is violated.</summary>
     public static TheoryData<string, string> InjectedBugTours
@@ -40,7 +40,7 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
     [Fact]
     public async Task IDs_continue_after_a_leader_kill_and_the_URL_reproduces_the_state()
     {
-        var (page, browserErrors) = await OpenAsync(InitialFragment);
+        var (page, browserErrors) = await OpenLabPageAsync(InitialUrlFragment);
         await page.GetByLabel("Speed").SelectOptionAsync("5");
         var leader = page.Locator("#members .leader");
         var killed = await leader.GetAttributeAsync("aria-label");
@@ -58,7 +58,7 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
     [Fact]
     public async Task Rewinding_shows_past_state_and_an_action_there_starts_a_new_timeline()
     {
-        var (page, browserErrors) = await OpenAsync($"{InitialFragment}&do=kill-1@2,kill-2@18&at=32");
+        var (page, browserErrors) = await OpenLabPageAsync($"{InitialUrlFragment}&do=kill-1@2,kill-2@18&at=32");
         await Expect(page.Locator("#members .down")).ToHaveCountAsync(2);
         await page.GetByLabel("Speed").SelectOptionAsync("5");
         foreach (var second in new[] { 5, 4, 12 })
@@ -81,9 +81,9 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
     }
 
     [Fact]
-    public async Task Tour_asks_for_a_prediction_and_shows_the_outcome()
+    public async Task Tour_prompts_for_a_prediction_and_shows_the_outcome()
     {
-        var (page, browserErrors) = await OpenAsync(InitialFragment);
+        var (page, browserErrors) = await OpenLabPageAsync(InitialUrlFragment);
         await page.GetByLabel("Tours").SelectOptionAsync("A leader dies");
         await page.GetByRole(AriaRole.Button, new() { Name = "Nothing more, until it is back" }).ClickAsync();
         await Expect(page.Locator(".verdict"))
@@ -99,7 +99,7 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
     [MemberData(nameof(InjectedBugTours))]
     public async Task Injected_bug_violates_the_invariant_that_its_tour_names(string tour, string invariant)
     {
-        var (page, browserErrors) = await OpenAsync(InitialFragment);
+        var (page, browserErrors) = await OpenLabPageAsync(InitialUrlFragment);
         await page.GetByLabel("Tours").SelectOptionAsync(tour);
         // The lab is built with the injected bug first.
         await Expect(page.Locator("#tour-content button").First).ToBeVisibleAsync(new() { Timeout = 600_000 });
@@ -118,7 +118,7 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
     [Fact]
     public async Task Dragging_between_members_creates_a_one_way_partition()
     {
-        var (page, browserErrors) = await OpenAsync($"{InitialFragment}&at=2");
+        var (page, browserErrors) = await OpenLabPageAsync($"{InitialUrlFragment}&at=2");
         await Expect(page.Locator("#diagram")).ToBeVisibleAsync();
         var (from, to) = (await GetMemberCenterAsync(page, 1), await GetMemberCenterAsync(page, 3));
         await page.Mouse.MoveAsync(from.X, from.Y);
@@ -139,7 +139,7 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
     [Fact]
     public async Task Space_time_diagram_can_be_saved_as_SVG()
     {
-        var (page, browserErrors) = await OpenAsync($"{InitialFragment}&at=2");
+        var (page, browserErrors) = await OpenLabPageAsync($"{InitialUrlFragment}&at=2");
         await Expect(page.Locator("#diagram")).ToBeVisibleAsync();
         var file = await page.RunAndWaitForDownloadAsync(() =>
             page.GetByRole(AriaRole.Button, new() { Name = "Save as SVG" }).ClickAsync()
@@ -156,7 +156,7 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
     [InlineData("#do=eat-1@2", "'eat-1' cannot be done")]
     public async Task Invalid_URL_fragment_shows_an_error(string fragment, string expectedError)
     {
-        var (page, browserErrors) = await OpenAsync(fragment);
+        var (page, browserErrors) = await OpenLabPageAsync(fragment);
         await Expect(page.GetByRole(AriaRole.Alert)).ToContainTextAsync(expectedError);
         browserErrors.AssertNoErrors();
     }
@@ -170,14 +170,14 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
         await page.Locator("#members .leader").ClickAsync();
         var state = await page.Locator("#member-state").InnerTextAsync();
         Assert.Matches("state [0-9a-f-]+ after [0-9]+ commands", state);
-        var (secondPage, browserErrors) = await OpenAsync(new Uri(page.Url).Fragment);
+        var (secondPage, browserErrors) = await OpenLabPageAsync(new Uri(page.Url).Fragment);
         await Expect(secondPage.Locator("#diagram")).ToBeVisibleAsync(); // The moment is reached.
         await secondPage.Locator("#members .leader").ClickAsync();
         await Expect(secondPage.Locator("#member-state")).ToHaveTextAsync(state);
         browserErrors.AssertNoErrors();
     }
 
-    private async Task<(IPage Page, BrowserErrorCollector BrowserErrors)> OpenAsync(string fragment)
+    private async Task<(IPage Page, BrowserErrorCollector BrowserErrors)> OpenLabPageAsync(string fragment)
     {
         var page = await chromium.NewPageAsync();
         var browserErrors = new BrowserErrorCollector(page);

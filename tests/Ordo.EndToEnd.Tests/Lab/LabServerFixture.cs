@@ -12,7 +12,7 @@ public sealed class LabServerFixture : IAsyncLifetime
         _process = TestProcess.StartOrdo(Repository.Root, "lab", "--port", $"{FreePorts.AllocateTcp()}");
         await Eventually.TrueAsync(
             () => $"the page is served: {string.Join('\n', _process.ErrorLines)}",
-            () => Task.FromResult(_process.OutputLines.Count > 0 || _process.Exited.IsCompleted),
+            () => Task.FromResult(_process.OutputLines.Count > 0 || _process.ExitCodeTask.IsCompleted),
             TimeSpan.FromMinutes(10)
         );
         Address = await _process.WaitForOutputLineAsync(line => line.StartsWith("http", StringComparison.Ordinal));

@@ -11,7 +11,7 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
     private const string SystemdPath = "/usr/lib/systemd/systemd";
 
     /// <summary>What a machine needs of <c>/etc</c> for a user to be added.</summary>
-    private static readonly string[] AccountFiles =
+    private static readonly string[] UserAccountFiles =
     [
         "passwd",
         "group",
@@ -21,7 +21,7 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
         "nsswitch.conf",
     ];
 
-    private readonly TemporaryFolder _hostRoots = new();
+    private readonly TemporaryFolder _hostRootDirectories = new();
     private readonly string _cgroupPath;
     private readonly TestProcess _supervisor;
 
@@ -32,11 +32,11 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
             .FullName;
         foreach (var host in Enumerable.Range(1, count))
         {
-            var etc = Directory.CreateDirectory(Path.Combine(_hostRoots[$"{host}"], "etc")).FullName;
+            var etc = Directory.CreateDirectory(Path.Combine(_hostRootDirectories[$"{host}"], "etc")).FullName;
             Directory.CreateDirectory(Path.Combine(etc, "systemd", "system"));
             Directory.CreateDirectory(GetHomeDirectory(host));
             File.WriteAllText(Path.Combine(etc, "machine-id"), "");
-            foreach (var file in AccountFiles.Where(file => File.Exists($"/etc/{file}")))
+            foreach (var file in UserAccountFiles.Where(file => File.Exists($"/etc/{file}")))
             {
                 File.Copy($"/etc/{file}", Path.Combine(etc, file));
             }
@@ -52,7 +52,7 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
                 .. unshareOptions,
                 "/bin/bash",
                 script,
-                _hostRoots.Path,
+                _hostRootDirectories.Path,
                 _cgroupPath,
                 $"{count}",
                 Path.GetDirectoryName(Repository.OrdoExecutable)!,
@@ -88,21 +88,24 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
         foreach (var host in Enumerable.Range(1, count))
         {
             await Eventually.TrueAsync($"machine {host} has started", async () =>
-                testbed._supervisor.Exited.IsCompleted
+                testbed._supervisor.ExitCodeTask.IsCompleted
                 || (
                     testbed.FindInitProcess(host) is not null
                     && (await testbed.RunShellAsync(host, "systemctl is-system-running")).OutputLines
                         is ["running" or "degraded"]
                 )
             );
-            Assert.False(testbed._supervisor.Exited.IsCompleted, string.Join('\n', testbed._supervisor.ErrorLines));
+            Assert.False(
+                testbed._supervisor.ExitCodeTask.IsCompleted,
+                string.Join('\n', testbed._supervisor.ErrorLines)
+            );
         }
 
         return testbed;
     }
 
     /// <summary>The folder of root on a machine, where what is typed begins.</summary>
-    public string GetHomeDirectory(int host) => Path.Combine(_hostRoots[$"{host}"], "root");
+    public string GetHomeDirectory(int host) => Path.Combine(_hostRootDirectories[$"{host}"], "root");
 
     /// <summary>Types lines in a shell of root, which ends at the first that fails.</summary>
     public Task<ProcessResult> RunShellAsync(int host, string script)
@@ -133,7 +136,7 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
             Directory.Delete(cgroup);
         }
 
-        _hostRoots.Dispose();
+        _hostRootDirectories.Dispose();
     }
 
     /// <summary>Its first process; null before it is there.</summary>

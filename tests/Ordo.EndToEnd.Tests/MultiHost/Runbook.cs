@@ -8,7 +8,7 @@ namespace Ordo.EndToEnd.Tests.MultiHost;
 /// </summary>
 internal sealed partial class Runbook(string name)
 {
-    private const string AllHosts = "each";
+    private const string AllHostsKeyword = "each";
 
     /// <summary>Types all of it, in the order of the page.</summary>
     public async Task ExecuteAsync(MultiHostTestbed testbed, IReadOnlyList<List<string>> shellPreambles)
@@ -31,7 +31,7 @@ internal sealed partial class Runbook(string name)
             foreach (
                 var host in Enumerable
                     .Range(1, shellPreambles.Count)
-                    .Where(host => target == AllHosts || target == $"ordo{host}")
+                    .Where(host => target == AllHostsKeyword || target == $"ordo{host}")
             )
             {
                 if (ScpCommandRegex().Match(command) is { Success: true } scpMatch)

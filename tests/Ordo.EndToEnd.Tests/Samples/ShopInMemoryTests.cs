@@ -38,7 +38,7 @@ public sealed class ShopInMemoryTests : IDisposable
     [InlineData("Ordo:Endpoints:0=192.0.2.1:7410")] // The shop takes the client of a cluster then.
     public async Task In_memory_member_uses_no_files_or_ports_regardless_of_configuration(params string[] settings)
     {
-        using var shop = Start(settings);
+        using var shop = StartShop(settings);
         using var http = shop.CreateClient();
         Assert.Equal("INV-2026-00001", await PlaceOrderAsync(http, "o-1"));
         Assert.Equal("INV-2026-00002", await PlaceOrderAsync(http, "o-2"));
@@ -58,7 +58,7 @@ public sealed class ShopInMemoryTests : IDisposable
     [Fact]
     public async Task Injected_fault_fails_an_order_and_the_retry_gets_its_number()
     {
-        using var shop = Start();
+        using var shop = StartShop();
         using var http = shop.CreateClient();
         Assert.Equal("INV-2026-00001", await PlaceOrderAsync(http, "o-1"));
         shop.Services.GetRequiredService<OrdoFaults>().DropResponses();
@@ -71,7 +71,7 @@ public sealed class ShopInMemoryTests : IDisposable
     [Fact]
     public async Task Year_changes_in_the_local_time_zone_and_an_order_retains_its_number()
     {
-        using var shop = Start();
+        using var shop = StartShop();
         using var http = shop.CreateClient();
         _clock.SetUtcNow(new DateTimeOffset(2026, 12, 31, 21, 59, 0, TimeSpan.Zero));
         Assert.Equal("INV-2026-00001", await PlaceOrderAsync(http, "o-1"));
@@ -83,7 +83,7 @@ public sealed class ShopInMemoryTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    private WebApplicationFactory<Program> Start(params string[] settings) =>
+    private WebApplicationFactory<Program> StartShop(params string[] settings) =>
         new WebApplicationFactory<Program>().WithWebHostBuilder(http =>
         {
             http.UseContentRoot(Directory.CreateDirectory(_folder["shop"]).FullName);

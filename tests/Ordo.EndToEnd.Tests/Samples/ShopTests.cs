@@ -18,14 +18,14 @@ public sealed class ShopTests : IDisposable
     [Fact]
     public async Task Orders_get_consecutive_invoices_and_a_retry_gets_the_same_one()
     {
-        await using var shop = Start();
+        await using var shop = StartShop();
         using var http = await shop.CreateHttpClientAsync();
         var first = await PlaceOrderAsync(http, "o-1");
         Assert.Equal(
-            (FormatNumber(1), "o-1", "Ada", 1250, null),
+            (FormatDocumentNumber(1), "o-1", "Ada", 1250, null),
             (first.Number, first.OrderId, first.Customer, first.Cents, first.CreditedInvoice)
         );
-        Assert.Equal(FormatNumber(2), (await PlaceOrderAsync(http, "o-2")).Number);
+        Assert.Equal(FormatDocumentNumber(2), (await PlaceOrderAsync(http, "o-2")).Number);
         Assert.Equal(first, await PlaceOrderAsync(http, "o-1"));
         Assert.Equal(["o-1", "o-2"], (await ListDocumentsAsync(http)).Select(invoice => invoice.OrderId));
         Assert.Contains(
@@ -42,9 +42,9 @@ public sealed class ShopTests : IDisposable
     [Fact]
     public async Task Retry_after_a_rolled_back_transaction_leaves_no_gap()
     {
-        await using var shop = Start();
+        await using var shop = StartShop();
         using var http = await shop.CreateHttpClientAsync();
-        Assert.Equal(FormatNumber(1), (await PlaceOrderAsync(http, "o-1")).Number);
+        Assert.Equal(FormatDocumentNumber(1), (await PlaceOrderAsync(http, "o-1")).Number);
         ExecuteSql(FailInsertsTriggerSql);
         using (var failed = await PostOrderAsync(http, "o-2"))
         {
@@ -53,10 +53,10 @@ public sealed class ShopTests : IDisposable
 
         Assert.Single(await ListDocumentsAsync(http));
         ExecuteSql("DROP TRIGGER reject_insert");
-        Assert.Equal(FormatNumber(3), (await PlaceOrderAsync(http, "o-3")).Number); // 2 belongs to the order that failed, whoever comes meanwhile.
-        Assert.Equal(FormatNumber(2), (await PlaceOrderAsync(http, "o-2")).Number);
+        Assert.Equal(FormatDocumentNumber(3), (await PlaceOrderAsync(http, "o-3")).Number); // 2 belongs to the order that failed, whoever comes meanwhile.
+        Assert.Equal(FormatDocumentNumber(2), (await PlaceOrderAsync(http, "o-2")).Number);
         Assert.Equal(
-            [FormatNumber(1), FormatNumber(2), FormatNumber(3)],
+            [FormatDocumentNumber(1), FormatDocumentNumber(2), FormatDocumentNumber(3)],
             (await ListDocumentsAsync(http)).Select(invoice => invoice.Number).Order()
         );
     }
@@ -65,7 +65,7 @@ public sealed class ShopTests : IDisposable
     public async Task Cancellation_voids_an_unused_number_or_issues_a_credit_note()
     {
         var port = FreePorts.AllocateTcp();
-        await using var cluster = SampleProcess.Start(
+        await using var cluster = SampleAppProcess.Start(
             "Worker",
             _folder["cluster"],
             "--Interval",
@@ -73,12 +73,12 @@ public sealed class ShopTests : IDisposable
             $"--Ordo:apiPort={port}"
         );
         await cluster.WaitForLineAsync("ticket 1");
-        await using var shop = Start($"--Ordo:Endpoints:0=127.0.0.1:{port}");
+        await using var shop = StartShop($"--Ordo:Endpoints:0=127.0.0.1:{port}");
         using var http = await shop.CreateHttpClientAsync();
         ExecuteSql(FailInsertsTriggerSql);
         (await PostOrderAsync(http, "o-1")).Dispose();
         ExecuteSql("DROP TRIGGER reject_insert");
-        Assert.Equal(FormatNumber(2), (await PlaceOrderAsync(http, "o-2")).Number);
+        Assert.Equal(FormatDocumentNumber(2), (await PlaceOrderAsync(http, "o-2")).Number);
         for (var i = 0; i < 2; i++)
         {
             using var abandoned = await CancelOrderAsync(http, "o-1");
@@ -86,22 +86,22 @@ public sealed class ShopTests : IDisposable
             using var reversed = await CancelOrderAsync(http, "o-2");
             var credit = await ReadDocumentAsync(reversed);
             Assert.Equal(
-                (FormatNumber(1, "CN"), FormatNumber(2), -1250),
+                (FormatDocumentNumber(1, "CN"), FormatDocumentNumber(2), -1250),
                 (credit.Number, credit.CreditedInvoice, credit.Cents)
             );
         }
 
         using var retry = await PostOrderAsync(http, "o-1");
         Assert.Equal(HttpStatusCode.Conflict, retry.StatusCode); // An order that was given up is not placed by sending it again.
-        Assert.Equal(FormatNumber(3), (await PlaceOrderAsync(http, "o-3")).Number);
+        Assert.Equal(FormatDocumentNumber(3), (await PlaceOrderAsync(http, "o-3")).Number);
         Assert.Equal(
-            [FormatNumber(2), FormatNumber(1, "CN"), FormatNumber(3)],
+            [FormatDocumentNumber(2), FormatDocumentNumber(1, "CN"), FormatDocumentNumber(3)],
             (await ListDocumentsAsync(http)).Select(document => document.Number)
         );
 
         using var api = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
         var register = await api.GetStringAsync(
-            new Uri($"/v1/sequences/invoices/register?number={FormatNumber(1)}", UriKind.Relative),
+            new Uri($"/v1/sequences/invoices/register?number={FormatDocumentNumber(1)}", UriKind.Relative),
             CancellationToken
         );
         Assert.Contains("\"reason\":\"order o-1: no answer\"", register, StringComparison.Ordinal);
@@ -111,7 +111,7 @@ public sealed class ShopTests : IDisposable
     public async Task Exhausted_sequence_returns_a_conflict_without_a_retry_hint()
     {
         var port = FreePorts.AllocateTcp();
-        await using var cluster = SampleProcess.Start(
+        await using var cluster = SampleAppProcess.Start(
             "Worker",
             _folder["cluster"],
             "--Interval",
@@ -132,9 +132,9 @@ public sealed class ShopTests : IDisposable
             CancellationToken
         );
         created.EnsureSuccessStatusCode();
-        await using var shop = Start($"--Ordo:Endpoints:0=127.0.0.1:{port}");
+        await using var shop = StartShop($"--Ordo:Endpoints:0=127.0.0.1:{port}");
         using var http = await shop.CreateHttpClientAsync();
-        Assert.Equal(FormatNumber(long.MaxValue - 1), (await PlaceOrderAsync(http, "o-1")).Number);
+        Assert.Equal(FormatDocumentNumber(long.MaxValue - 1), (await PlaceOrderAsync(http, "o-1")).Number);
         using var rejected = await PostOrderAsync(http, "o-2");
         Assert.Equal(HttpStatusCode.Conflict, rejected.StatusCode);
         Assert.DoesNotContain(
@@ -147,7 +147,7 @@ public sealed class ShopTests : IDisposable
     [Fact]
     public async Task Numbering_resumes_after_a_crash()
     {
-        await using (var shop = Start())
+        await using (var shop = StartShop())
         {
             using var http = await shop.CreateHttpClientAsync();
             ExecuteSql(FailInsertsTriggerSql);
@@ -156,17 +156,17 @@ public sealed class ShopTests : IDisposable
         }
 
         ExecuteSql("DROP TRIGGER reject_insert");
-        await using var restarted = Start();
+        await using var restarted = StartShop();
         using var restartedHttp = await restarted.CreateHttpClientAsync();
-        Assert.Equal(FormatNumber(2), (await PlaceOrderAsync(restartedHttp, "o-2")).Number);
-        Assert.Equal(FormatNumber(1), (await PlaceOrderAsync(restartedHttp, "o-1")).Number);
+        Assert.Equal(FormatDocumentNumber(2), (await PlaceOrderAsync(restartedHttp, "o-2")).Number);
+        Assert.Equal(FormatDocumentNumber(1), (await PlaceOrderAsync(restartedHttp, "o-1")).Number);
     }
 
     [Fact]
     public async Task Uses_an_external_cluster_when_endpoints_are_configured()
     {
         var port = FreePorts.AllocateTcp();
-        await using var cluster = SampleProcess.Start(
+        await using var cluster = SampleAppProcess.Start(
             "Worker",
             _folder["cluster"],
             "--Interval",
@@ -174,18 +174,18 @@ public sealed class ShopTests : IDisposable
             $"--Ordo:apiPort={port}"
         );
         await cluster.WaitForLineAsync("ticket 1");
-        await using var shop = Start($"--Ordo:Endpoints:0=127.0.0.1:{port}");
+        await using var shop = StartShop($"--Ordo:Endpoints:0=127.0.0.1:{port}");
         using var http = await shop.CreateHttpClientAsync();
-        Assert.Equal(FormatNumber(1), (await PlaceOrderAsync(http, "o-1")).Number);
-        Assert.Equal(FormatNumber(1), (await PlaceOrderAsync(http, "o-1")).Number);
-        Assert.Equal(FormatNumber(2), (await PlaceOrderAsync(http, "o-2")).Number);
+        Assert.Equal(FormatDocumentNumber(1), (await PlaceOrderAsync(http, "o-1")).Number);
+        Assert.Equal(FormatDocumentNumber(1), (await PlaceOrderAsync(http, "o-1")).Number);
+        Assert.Equal(FormatDocumentNumber(2), (await PlaceOrderAsync(http, "o-2")).Number);
         Assert.False(Directory.Exists(Path.Combine(_folder["shop"], "ordo-data")));
     }
 
     public void Dispose() => _folder.Dispose();
 
-    private SampleProcess Start(params string[] arguments) =>
-        SampleProcess.Start("Shop", _folder["shop"], ["--urls", "http://127.0.0.1:0", .. arguments]);
+    private SampleAppProcess StartShop(params string[] arguments) =>
+        SampleAppProcess.Start("Shop", _folder["shop"], ["--urls", "http://127.0.0.1:0", .. arguments]);
 
     private static Task<HttpResponseMessage> PostOrderAsync(HttpClient http, string orderId) =>
         http.PostAsJsonAsync(
@@ -199,7 +199,7 @@ public sealed class ShopTests : IDisposable
             CancellationToken
         );
 
-    private static async Task<Document> PlaceOrderAsync(HttpClient http, string orderId)
+    private static async Task<BillingDocument> PlaceOrderAsync(HttpClient http, string orderId)
     {
         using var response = await PostOrderAsync(http, orderId);
         return await ReadDocumentAsync(response);
@@ -213,17 +213,18 @@ public sealed class ShopTests : IDisposable
         );
 
     /// <summary>A number of this year, which is that of the machine's time zone.</summary>
-    private static string FormatNumber(long id, string kind = "INV") => $"{kind}-{DateTime.Now.Year}-{id:00000}";
+    private static string FormatDocumentNumber(long id, string kind = "INV") =>
+        $"{kind}-{DateTime.Now.Year}-{id:00000}";
 
-    private static async Task<Document> ReadDocumentAsync(HttpResponseMessage response)
+    private static async Task<BillingDocument> ReadDocumentAsync(HttpResponseMessage response)
     {
         var text = await response.Content.ReadAsStringAsync(CancellationToken);
         Assert.True(response.IsSuccessStatusCode, text);
-        return JsonSerializer.Deserialize<Document>(text, JsonSerializerOptions.Web)!;
+        return JsonSerializer.Deserialize<BillingDocument>(text, JsonSerializerOptions.Web)!;
     }
 
-    private static async Task<IReadOnlyList<Document>> ListDocumentsAsync(HttpClient http) =>
-        (await http.GetFromJsonAsync<List<Document>>("/documents", CancellationToken))!;
+    private static async Task<IReadOnlyList<BillingDocument>> ListDocumentsAsync(HttpClient http) =>
+        (await http.GetFromJsonAsync<List<BillingDocument>>("/documents", CancellationToken))!;
 
     /// <summary>Changes the shop's database behind its back, as a fault does.</summary>
     private void ExecuteSql(string sql)
@@ -237,7 +238,7 @@ public sealed class ShopTests : IDisposable
         command.ExecuteNonQuery();
     }
 
-    private sealed record Document(
+    private sealed record BillingDocument(
         string Number,
         DateOnly Date,
         string OrderId,

@@ -27,7 +27,7 @@ internal sealed class FakeInProcessMember : IInProcessMember
                     Status = CommandStatus.Ok,
                     FirstValue = id,
                     LastValue = id,
-                    Step = 1,
+                    SequenceStep = 1,
                 },
                 null
             )

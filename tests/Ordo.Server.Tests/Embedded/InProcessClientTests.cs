@@ -105,7 +105,7 @@ public sealed class InProcessClientTests : IAsyncDisposable
                 Status = CommandStatus.Ok,
                 FirstValue = 5,
                 LastValue = 5,
-                Step = 1,
+                SequenceStep = 1,
                 IsReplayedByKey = true,
             },
             null
@@ -180,7 +180,7 @@ public sealed class InProcessClientTests : IAsyncDisposable
                     Status = CommandStatus.Ok,
                     FirstValue = 5,
                     LastValue = 5,
-                    Step = 1,
+                    SequenceStep = 1,
                 },
                 null
             )

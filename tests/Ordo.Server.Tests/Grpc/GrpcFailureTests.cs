@@ -204,7 +204,7 @@ public sealed class GrpcFailureTests
     {
         const int MaxPending = 5;
         await using var cluster = CreateClusterWithLongElectionTimeout(TimeSpan.FromMinutes(1));
-        cluster.ConfigureOptions = Compose(cluster.ConfigureOptions, options =>
+        cluster.ConfigureOptions = ComposeOptionOverrides(cluster.ConfigureOptions, options =>
             options with
             {
                 MaxPendingRequests = MaxPending,
@@ -270,7 +270,8 @@ public sealed class GrpcFailureTests
                 },
         };
 
-    private static Func<T, T> Compose<T>(Func<T, T> first, Func<T, T> second) => value => second(first(value));
+    private static Func<T, T> ComposeOptionOverrides<T>(Func<T, T> first, Func<T, T> second) =>
+        value => second(first(value));
 
     private static async Task<(int Leader, int Follower)> StartAndIsolateLeaderAsync(TestCluster cluster)
     {

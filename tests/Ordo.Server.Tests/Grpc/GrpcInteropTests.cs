@@ -16,10 +16,10 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
 {
     private const string ServicePath = "ordo.v1.Sequences/";
 
-    public static TheoryData<string> Languages => ["python", "node"];
+    public static TheoryData<string> ClientLanguages => ["python", "node"];
 
     [Theory]
-    [MemberData(nameof(Languages))]
+    [MemberData(nameof(ClientLanguages))]
     public async Task Ids_are_consecutive_and_a_retry_with_the_same_key_replays_them(string language)
     {
         var name = $"{language}:ids";
@@ -53,7 +53,7 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
     }
 
     [Theory]
-    [MemberData(nameof(Languages))]
+    [MemberData(nameof(ClientLanguages))]
     public async Task Errors_carry_a_status_code_and_a_reason(string language)
     {
         var name = $"{language}:errors";
@@ -92,7 +92,7 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
     }
 
     [Theory]
-    [MemberData(nameof(Languages))]
+    [MemberData(nameof(ClientLanguages))]
     public async Task Stream_returns_a_separate_result_for_each_item(string language)
     {
         var items = Enumerable
@@ -116,10 +116,10 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
     }
 
     [Theory]
-    [MemberData(nameof(Languages))]
+    [MemberData(nameof(ClientLanguages))]
     public async Task Message_size_limit_applies_after_decompression(string language)
     {
-        var tooLong = new { name = new string('n', NextStreamHandler.MaxFrameBytes) };
+        var tooLong = new { name = new string('n', NextIdsStreamHandler.MaxFrameBytes) };
         Assert.Equal((StatusCode.ResourceExhausted, ""), GetStatusAndReason(await NextAsync(language, tooLong)));
         Assert.Equal(
             (StatusCode.ResourceExhausted, ""),
@@ -133,7 +133,7 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
     }
 
     [Theory]
-    [MemberData(nameof(Languages))]
+    [MemberData(nameof(ClientLanguages))]
     public async Task Call_without_a_quorum_returns_Unavailable_with_a_reason(string language)
     {
         await using var cluster = new TestCluster(3)
@@ -149,7 +149,7 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
     }
 
     [Theory]
-    [MemberData(nameof(Languages))]
+    [MemberData(nameof(ClientLanguages))]
     public async Task Call_ends_at_the_client_deadline(string language)
     {
         await using var cluster = new TestCluster(3)

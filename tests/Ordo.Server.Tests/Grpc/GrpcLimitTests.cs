@@ -23,7 +23,7 @@ public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<S
     public async Task Rejects_a_message_larger_than_the_maximum_frame_size(string method) =>
         Assert.Equal(
             (int)StatusCode.ResourceExhausted,
-            (await _client.CallAsync($"/{method}", CreatePaddedRequest(NextStreamHandler.MaxFrameBytes + 1))).Code
+            (await _client.CallAsync($"/{method}", CreatePaddedRequest(NextIdsStreamHandler.MaxFrameBytes + 1))).Code
         );
 
     [Theory]
@@ -46,7 +46,7 @@ public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<S
     [Fact]
     public async Task Accepts_the_largest_frame_that_clients_send()
     {
-        var frame = CreateFrame(NextStreamHandler.MaxFrameItems, index => new NextItem
+        var frame = CreateFrame(NextIdsStreamHandler.MaxFrameItems, index => new NextItem
         {
             Number = ulong.MaxValue - (ulong)index,
             Name = new string('n', 200),
@@ -54,10 +54,10 @@ public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<S
             MustExist = true,
             Key = new string('k', 200),
         });
-        Assert.InRange(frame.CalculateSize(), 400 * 1024, NextStreamHandler.MaxFrameBytes);
+        Assert.InRange(frame.CalculateSize(), 400 * 1024, NextIdsStreamHandler.MaxFrameBytes);
         var result = await _client.CallAsync(ServicePath + "NextStream", frame);
         Assert.Equal(
-            (0, NextStreamHandler.MaxFrameItems),
+            (0, NextIdsStreamHandler.MaxFrameItems),
             (result.Code, result.Messages.Sum(message => NextReplyFrame.Parser.ParseFrom(message).Items.Count))
         );
     }
@@ -67,7 +67,7 @@ public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<S
     {
         var result = await _client.CallAsync(
             ServicePath + "NextStream",
-            CreateFrame(NextStreamHandler.MaxFrameItems + 1, index => new NextItem
+            CreateFrame(NextIdsStreamHandler.MaxFrameItems + 1, index => new NextItem
             {
                 Number = (ulong)index + 1,
                 Name = "limit:items",

@@ -2,8 +2,8 @@ namespace Ordo.Server.Tests.Hosting;
 
 public sealed class DataFilePermissionTests
 {
-    private const UnixFileMode ReadWrite = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-    private const UnixFileMode WorldReadable = ReadWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
+    private const UnixFileMode OwnerReadWrite = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+    private const UnixFileMode WorldReadable = OwnerReadWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
 
     [Fact]
     public async Task Only_the_owner_can_access_the_files_of_a_member()
@@ -23,10 +23,10 @@ public sealed class DataFilePermissionTests
         Assert.NotEmpty(files);
         foreach (var file in files)
         {
-            Assert.Equal((file, ReadWrite), (file, File.GetUnixFileMode(file)));
+            Assert.Equal((file, OwnerReadWrite), (file, File.GetUnixFileMode(file)));
         }
 
-        Assert.Equal(ReadWrite | UnixFileMode.UserExecute, File.GetUnixFileMode(cluster.Members[0].Data));
+        Assert.Equal(OwnerReadWrite | UnixFileMode.UserExecute, File.GetUnixFileMode(cluster.Members[0].Data));
     }
 
     [Fact]
@@ -54,7 +54,10 @@ public sealed class DataFilePermissionTests
 
         foreach (var file in Directory.GetFiles(cluster.Members[0].Data))
         {
-            Assert.Equal((file, file == unrelatedFile ? WorldReadable : ReadWrite), (file, File.GetUnixFileMode(file)));
+            Assert.Equal(
+                (file, file == unrelatedFile ? WorldReadable : OwnerReadWrite),
+                (file, File.GetUnixFileMode(file))
+            );
         }
     }
 }

@@ -23,7 +23,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
     private readonly TemporaryFolder _folder = new();
     private readonly IReadOnlyList<ClusterFileMember> _members;
     private readonly Dictionary<int, OrdoServer> _runningServers = [];
-    private TlsFiles _tls = new("", "", "");
+    private TlsFilePaths _tlsFiles = new("", "", "");
 
     public DuplicateClusterTests() => _members = TestCluster.CreateMembers(_folder, 3);
 
@@ -35,11 +35,11 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
     [Tier(TestTier.Integration)]
     public async Task Wiped_first_member_of_a_grown_cluster_rejoins_instead_of_bootstrapping(string clusterName)
     {
-        await StartAsync(1, configuredMembers: 1, clusterName);
+        await StartMemberAsync(1, configuredMembers: 1, clusterName);
         Assert.Equal(1, await NextIdAsync(1));
         foreach (var id in new[] { 2, 3 })
         {
-            await StartAsync(id, configuredMembers: 3, clusterName);
+            await StartMemberAsync(id, configuredMembers: 3, clusterName);
             var address = $"127.0.0.1:{_members[id - 1].PeerPort}";
             await Eventually.TrueAsync($"member {id} is added", async () =>
             {
@@ -53,15 +53,23 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
             (await GetHost(1).GetClusterStatusAsync()).Members.All(member => member.Voter)
         );
         await StopAndWipeAsync(1);
-        await StartAsync(1, configuredMembers: 1, clusterName, LongDiscoveryPeriod);
+        await StartMemberAsync(1, configuredMembers: 1, clusterName, LongDiscoveryPeriod);
         await WaitForStateAsync(1, BootstrapState.DataLost);
 
         await Eventually.TrueAsync("member 1 is replaced", async () =>
             await GetHost(2)
-                .ChangeMembershipAsync(Principal.System, new MembershipChange.Replace(1), Eventually.DefaultTimeout)
+                .ChangeMembershipAsync(
+                    Principal.System,
+                    new MembershipChange.ReplaceMember(1),
+                    Eventually.DefaultTimeout
+                )
                 is null
             || await GetHost(3)
-                .ChangeMembershipAsync(Principal.System, new MembershipChange.Replace(1), Eventually.DefaultTimeout)
+                .ChangeMembershipAsync(
+                    Principal.System,
+                    new MembershipChange.ReplaceMember(1),
+                    Eventually.DefaultTimeout
+                )
                 is null
         );
         Assert.Equal(4, await NextIdAsync(1));
@@ -73,24 +81,24 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
     [Tier(TestTier.Integration)]
     public async Task Cluster_bootstrapped_while_the_original_was_down_stops_permanently(bool isSecure)
     {
-        _tls = isSecure ? CreateCertificates() : _tls;
+        _tlsFiles = isSecure ? CreateCertificates() : _tlsFiles;
         await BootstrapThreeMembersAsync();
-        await StopAsync(2);
-        await StopAsync(3);
+        await StopMemberAsync(2);
+        await StopMemberAsync(3);
         await StopAndWipeAsync(1);
-        await StartAsync(1, configuredMembers: 1);
+        await StartMemberAsync(1, configuredMembers: 1);
         Assert.Equal(1, await NextIdAsync(1));
 
-        await StartAsync(2, configuredMembers: 3);
-        await StartAsync(3, configuredMembers: 3);
+        await StartMemberAsync(2, configuredMembers: 3);
+        await StartMemberAsync(3, configuredMembers: 3);
         await WaitForStateAsync(1, BootstrapState.DuplicateCluster);
         await AssertStoppedAsync(1);
         Assert.Equal(2, await NextIdAsync(2));
 
-        await StopAsync(2);
-        await StopAsync(3);
-        await StopAsync(1);
-        await StartAsync(1, configuredMembers: 1);
+        await StopMemberAsync(2);
+        await StopMemberAsync(3);
+        await StopMemberAsync(1);
+        await StartMemberAsync(1, configuredMembers: 1);
         await AssertStoppedAsync(1);
     }
 
@@ -115,8 +123,8 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
     [Fact]
     public async Task A_peer_without_a_certificate_cannot_stop_a_secured_cluster()
     {
-        _tls = CreateCertificates();
-        await StartAsync(1, configuredMembers: 1);
+        _tlsFiles = CreateCertificates();
+        await StartMemberAsync(1, configuredMembers: 1);
         Assert.Equal(1, await NextIdAsync(1));
         await SendHandshakeOfOlderClusterAsync(1);
         Assert.Equal(2, await NextIdAsync(1));
@@ -136,8 +144,8 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
         );
         await StopAndWipeAsync(1);
         await StopAndWipeAsync(2);
-        await StartAsync(1, configuredMembers: 3, "orders");
-        await StartAsync(2, configuredMembers: 3, "orders");
+        await StartMemberAsync(1, configuredMembers: 3, "orders");
+        await StartMemberAsync(2, configuredMembers: 3, "orders");
         await WaitForStateAsync(1, BootstrapState.DataLost);
         await WaitForStateAsync(2, BootstrapState.DataLost);
     }
@@ -146,7 +154,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
     public async Task Embedded_member_with_default_settings_does_not_bootstrap_a_duplicate()
     {
         await BootstrapThreeMembersAsync();
-        await StopAsync(1);
+        await StopMemberAsync(1);
         await using var hosts = new EmbeddedHostHarness();
         var host = hosts.Build(configure: options =>
         {
@@ -179,7 +187,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
     private MemberHost GetHost(int id) => _runningServers[id].Host;
 
     /// <summary>Starts a member with <c>bootstrap</c> on, whose configuration lists the first few members.</summary>
-    private async Task StartAsync(
+    private async Task StartMemberAsync(
         int id,
         int configuredMembers,
         string clusterName = "",
@@ -196,7 +204,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
             DiscoveryPeriod = discoveryPeriod,
             ElectionTimeoutMin = TimeSpan.FromMilliseconds(500),
             ElectionTimeoutMax = TimeSpan.FromMilliseconds(1500),
-            Tls = _tls,
+            Tls = _tlsFiles,
         };
         _runningServers[id] = OrdoServer.Build(options, NullLoggerFactory.Instance);
         await _runningServers[id].StartAsync(Cancellation);
@@ -206,7 +214,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
     {
         foreach (var member in _members)
         {
-            await StartAsync(member.Id, configuredMembers: 3, clusterName);
+            await StartMemberAsync(member.Id, configuredMembers: 3, clusterName);
         }
 
         foreach (var member in _members)
@@ -215,7 +223,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
         }
     }
 
-    private async Task StopAsync(int id)
+    private async Task StopMemberAsync(int id)
     {
         _runningServers.Remove(id, out var server);
         await server!.DisposeAsync();
@@ -223,7 +231,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
 
     private async Task StopAndWipeAsync(int id)
     {
-        await StopAsync(id);
+        await StopMemberAsync(id);
         Directory.Delete(_members[id - 1].Data, recursive: true);
     }
 
@@ -277,7 +285,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
     }
 
     /// <summary>Writes a CA and one certificate that all members use.</summary>
-    private TlsFiles CreateCertificates()
+    private TlsFilePaths CreateCertificates()
     {
         var now = DateTimeOffset.UtcNow;
         using var caKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -294,7 +302,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(serverAndClient, critical: false));
         using var certificate = request.Create(ca, now.AddDays(-1), now.AddDays(1), serialNumber: [1]);
 
-        var files = new TlsFiles(_folder["member.pem"], _folder["member.key"], _folder["ca.pem"]);
+        var files = new TlsFilePaths(_folder["member.pem"], _folder["member.key"], _folder["ca.pem"]);
         File.WriteAllText(files.Certificate, certificate.ExportCertificatePem());
         File.WriteAllText(files.Key, key.ExportPkcs8PrivateKeyPem());
         File.WriteAllText(files.Ca, ca.ExportCertificatePem());

@@ -15,13 +15,13 @@ namespace Ordo.Server.Tests.Hosting;
 public sealed class ServerTlsTests : IDisposable
 {
     private readonly TemporaryFolder _directory = new();
-    private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+    private readonly ECDsa _privateKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public void Dispose()
     {
-        _key.Dispose();
+        _privateKey.Dispose();
         _directory.Dispose();
     }
 
@@ -32,7 +32,7 @@ public sealed class ServerTlsTests : IDisposable
         using var certificate = IssueCertificate(root);
         var files = WriteTlsFiles(
             certificate.ExportCertificatePem() + "\n" + root.ExportCertificatePem(),
-            _key.ExportPkcs8PrivateKeyPem()
+            _privateKey.ExportPkcs8PrivateKeyPem()
         );
         await using var cluster = new TestCluster(1) { ConfigureOptions = options => options with { Tls = files } };
         await cluster.StartAsync(1);
@@ -103,24 +103,24 @@ public sealed class ServerTlsTests : IDisposable
             DateTimeOffset.UtcNow.AddDays(3)
         );
         using var otherKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var (pem, key) = (certificate.ExportCertificatePem(), _key.ExportPkcs8PrivateKeyPem());
-        var encrypted = _key.ExportEncryptedPkcs8PrivateKeyPem(
+        var (pem, key) = (certificate.ExportCertificatePem(), _privateKey.ExportPkcs8PrivateKeyPem());
+        var encrypted = _privateKey.ExportEncryptedPkcs8PrivateKeyPem(
             "secret",
             new PbeParameters(PbeEncryptionAlgorithm.Aes128Cbc, HashAlgorithmName.SHA256, 1000)
         );
 
         AssertStartupFails(
-            new TlsFiles(_directory["none.pem"], WriteTlsFiles(pem, key).Key, ""),
+            new TlsFilePaths(_directory["none.pem"], WriteTlsFiles(pem, key).Key, ""),
             "tls:certificate is ",
             "there is no such file."
         );
         AssertStartupFails(
-            new TlsFiles(WriteTlsFiles(pem, key).Certificate, _directory["none.pem"], ""),
+            new TlsFilePaths(WriteTlsFiles(pem, key).Certificate, _directory["none.pem"], ""),
             "tls:key is ",
             "there is no such file."
         );
         AssertStartupFails(
-            new TlsFiles(_directory.Path, WriteTlsFiles(pem, key).Key, ""),
+            new TlsFilePaths(_directory.Path, WriteTlsFiles(pem, key).Key, ""),
             "tls:certificate is ",
             "it cannot be read: "
         );
@@ -176,7 +176,7 @@ public sealed class ServerTlsTests : IDisposable
             serialNumber: [1]
         );
 
-        var files = WriteTlsFiles(certificate.ExportCertificatePem(), _key.ExportPkcs8PrivateKeyPem());
+        var files = WriteTlsFiles(certificate.ExportCertificatePem(), _privateKey.ExportPkcs8PrivateKeyPem());
         AssertStartupFails(files, "tls:certificate is ", "Use a certificate with an RSA or ECDSA key.");
     }
 
@@ -186,7 +186,7 @@ public sealed class ServerTlsTests : IDisposable
         var now = DateTimeOffset.UtcNow;
         using var old = CreateSelfSignedCertificate(now.AddDays(-1), now.AddDays(1));
         using var renewed = CreateSelfSignedCertificate(now.AddDays(-1), now.AddDays(10));
-        var files = WriteTlsFiles(old.ExportCertificatePem(), _key.ExportPkcs8PrivateKeyPem());
+        var files = WriteTlsFiles(old.ExportCertificatePem(), _privateKey.ExportPkcs8PrivateKeyPem());
         var time = new FakeTimeProvider(now);
         var loaded = ServerCertificate.Load(files, NullLoggerFactory.Instance, time)!;
 
@@ -194,7 +194,7 @@ public sealed class ServerTlsTests : IDisposable
         Assert.True(loaded.Current.ExpiresAt < now.AddDays(2));
         ReplaceCertificate(renewed.ExportCertificatePem());
         Assert.True(loaded.Current.ExpiresAt < now.AddDays(2));
-        time.Advance(ServerCertificate.RetryInterval);
+        time.Advance(ServerCertificate.ReloadRetryInterval);
         Assert.True(loaded.Current.ExpiresAt > now.AddDays(2));
 
         void ReplaceCertificate(string content)
@@ -204,7 +204,7 @@ public sealed class ServerTlsTests : IDisposable
         }
     }
 
-    private static void AssertStartupFails(TlsFiles files, string expectedPrefix, string expectedText)
+    private static void AssertStartupFails(TlsFilePaths files, string expectedPrefix, string expectedText)
     {
         using var directory = new TemporaryFolder();
         var options = new OrdoMemberOptions
@@ -221,20 +221,23 @@ public sealed class ServerTlsTests : IDisposable
         Assert.Empty(Directory.GetFileSystemEntries(directory.Path));
     }
 
-    private TlsFiles WriteTlsFiles(string certificate, string key)
+    private TlsFilePaths WriteTlsFiles(string certificate, string key)
     {
-        var files = new TlsFiles(_directory[$"{Guid.NewGuid()}.pem"], _directory[$"{Guid.NewGuid()}.pem"], "");
+        var files = new TlsFilePaths(_directory[$"{Guid.NewGuid()}.pem"], _directory[$"{Guid.NewGuid()}.pem"], "");
         File.WriteAllText(files.Certificate, certificate);
         File.WriteAllText(files.Key, key);
         return files;
     }
 
     private X509Certificate2 CreateSelfSignedCertificate(DateTimeOffset notBefore, DateTimeOffset notAfter) =>
-        new CertificateRequest("CN=localhost", _key, HashAlgorithmName.SHA256).CreateSelfSigned(notBefore, notAfter);
+        new CertificateRequest("CN=localhost", _privateKey, HashAlgorithmName.SHA256).CreateSelfSigned(
+            notBefore,
+            notAfter
+        );
 
     private X509Certificate2 IssueCertificate(X509Certificate2 issuer)
     {
-        var request = new CertificateRequest("CN=localhost", _key, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest("CN=localhost", _privateKey, HashAlgorithmName.SHA256);
         var names = new SubjectAlternativeNameBuilder();
         names.AddIpAddress(IPAddress.Loopback);
         request.CertificateExtensions.Add(names.Build());

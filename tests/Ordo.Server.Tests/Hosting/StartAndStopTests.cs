@@ -21,7 +21,7 @@ public sealed class StartAndStopTests
         {
             using var otherListener = new TcpListener(IPAddress.Loopback, port);
             otherListener.Start();
-            await using var server = cluster.Build(1);
+            await using var server = cluster.BuildMember(1);
             var failure = await Assert.ThrowsAsync<ServerStartException>(() =>
                 server.StartAsync(TestContext.Current.CancellationToken)
             );
@@ -37,7 +37,7 @@ public sealed class StartAndStopTests
     {
         await using var cluster = new TestCluster(1);
         await cluster.StartAsync(1);
-        AssertOneLineError(Assert.Throws<ServerStartException>(() => cluster.Build(1)), "in use");
+        AssertOneLineError(Assert.Throws<ServerStartException>(() => cluster.BuildMember(1)), "in use");
     }
 
     [Fact]
@@ -46,7 +46,7 @@ public sealed class StartAndStopTests
         await using var cluster = new TestCluster(2);
         cluster.ConfigureOptions = options => options with { DataDirectory = cluster.Members[1].Data };
         AssertOneLineError(
-            Assert.Throws<ServerStartException>(() => cluster.Build(1)),
+            Assert.Throws<ServerStartException>(() => cluster.BuildMember(1)),
             "is the directory of member 2, not of member 1"
         );
     }
@@ -59,7 +59,7 @@ public sealed class StartAndStopTests
         await File.WriteAllTextAsync(file, "", TestContext.Current.CancellationToken);
         cluster.ConfigureOptions = options => options with { DataDirectory = Path.Combine(file, "below") };
         AssertOneLineError(
-            Assert.Throws<ServerStartException>(() => cluster.Build(1)),
+            Assert.Throws<ServerStartException>(() => cluster.BuildMember(1)),
             $"The directory {file}/below cannot be used: "
         );
     }
@@ -72,7 +72,7 @@ public sealed class StartAndStopTests
             ConfigureOptions = options => options with { ListenAddress = "no.such.host.invalid" },
         };
         AssertOneLineError(
-            Assert.Throws<ServerStartException>(() => cluster.Build(1)),
+            Assert.Throws<ServerStartException>(() => cluster.BuildMember(1)),
             "listen is 'no.such.host.invalid'"
         );
     }
@@ -85,7 +85,7 @@ public sealed class StartAndStopTests
         {
             ConfigureOptions = options => options with { ListenAddress = "192.0.2.1" },
         };
-        await using var server = cluster.Build(1);
+        await using var server = cluster.BuildMember(1);
         var failure = await Assert.ThrowsAsync<ServerStartException>(() =>
             server.StartAsync(TestContext.Current.CancellationToken)
         );
@@ -124,7 +124,7 @@ public sealed class StartAndStopTests
             log.Write(new byte[64]); // The head of the segment.
         }
 
-        await using var server = cluster.Build(1);
+        await using var server = cluster.BuildMember(1);
         await server.StartAsync(TestContext.Current.CancellationToken);
         var reason = await server.Stopped;
         Assert.Contains(Path.GetFileName(segment), reason, StringComparison.Ordinal);

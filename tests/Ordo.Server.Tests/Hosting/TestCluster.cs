@@ -58,11 +58,11 @@ internal sealed class TestCluster : IAsyncDisposable
             }
         );
 
-    public OrdoServer Build(int id) => OrdoServer.Build(GetOptions(id), NullLoggerFactory.Instance);
+    public OrdoServer BuildMember(int id) => OrdoServer.Build(GetOptions(id), NullLoggerFactory.Instance);
 
     public async Task<OrdoServer> StartAsync(int id)
     {
-        var server = Build(id);
+        var server = BuildMember(id);
         _runningServers.Add(id, server);
         await server.StartAsync();
         await server.Started;

@@ -117,7 +117,7 @@ public sealed class MessageEventStreamTests
     [Theory]
     [InlineData("")]
     [InlineData("a-token-that-is-long-enough-for-an-admin")] // The access check then needs a quorum, too.
-    public async Task Stream_tells_the_browser_to_reconnect_when_there_is_no_quorum(string firstAdminToken)
+    public async Task Stream_sends_a_reconnect_delay_when_there_is_no_quorum(string firstAdminToken)
     {
         await using var cluster = new TestCluster(2)
         {
@@ -128,7 +128,7 @@ public sealed class MessageEventStreamTests
                     FirstAdminToken = firstAdminToken,
                 },
         };
-        await using var server = cluster.Build(1);
+        await using var server = cluster.BuildMember(1);
         await server.StartAsync(TestContext.Current.CancellationToken);
         var api = cluster.CreateClient(1);
         (string, string)[] headers = [("Authorization", $"Bearer {firstAdminToken}"), ("Last-Event-ID", "1-1")];

@@ -59,9 +59,15 @@ public sealed class RegisterEndpointsTests(SingleMemberFixture member) : IClassF
     {
         await CreateRegisterAsync("voided");
         await NextAsync("""{"date":"2026-12-31","key":"order-1"}""", "voided");
-        Assert.Equal("""{"name":"voided","number":"V-2026-1","id":1}""", (await VoidAsync("1")).Text);
-        Assert.Equal((HttpStatusCode.Conflict, "number-voided"), GetStatusAndCode(await VoidAsync("\"V-2026-1\"")));
-        Assert.Equal((HttpStatusCode.NotFound, "number-not-found"), GetStatusAndCode(await VoidAsync("\"V-2026-2\"")));
+        Assert.Equal("""{"name":"voided","number":"V-2026-1","id":1}""", (await VoidNumberAsync("1")).Text);
+        Assert.Equal(
+            (HttpStatusCode.Conflict, "number-voided"),
+            GetStatusAndCode(await VoidNumberAsync("\"V-2026-1\""))
+        );
+        Assert.Equal(
+            (HttpStatusCode.NotFound, "number-not-found"),
+            GetStatusAndCode(await VoidNumberAsync("\"V-2026-2\""))
+        );
         Assert.Equal(
             (HttpStatusCode.Conflict, "number-voided"),
             GetStatusAndCode(await NextAsync("""{"date":"2026-12-31","key":"order-1"}""", "voided"))
@@ -215,7 +221,7 @@ public sealed class RegisterEndpointsTests(SingleMemberFixture member) : IClassF
     private Task<TestResponse> NextAsync(string body, string name = "invoices") =>
         _api.SendAsync("POST", $"/v1/sequences/{name}/next", body);
 
-    private Task<TestResponse> VoidAsync(string number) =>
+    private Task<TestResponse> VoidNumberAsync(string number) =>
         _api.SendAsync("POST", "/v1/sequences/voided/void", $$"""{"number":{{number}},"reason":"no, \"paid\""}""");
 
     private static (HttpStatusCode Status, string? Code) GetStatusAndCode(TestResponse response) =>

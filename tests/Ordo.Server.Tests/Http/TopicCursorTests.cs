@@ -13,12 +13,12 @@ public sealed class TopicCursorTests(SingleMemberFixture member) : IClassFixture
     [InlineData("poll", "&wait=5m")]
     [InlineData("consumer", "&consumer=mailer")]
     [InlineData("local", "&read=local")]
-    public async Task Continuing_in_a_recreated_topic_is_rejected(string name, string query)
+    public async Task Rejects_a_cursor_from_before_the_topic_was_recreated(string name, string query)
     {
         var topic = await PublishAsync($"recreated-{name}", "old");
         var page = (await _api.GetAsync($"{topic}/messages?limit=9{query}")).Json;
         Assert.Equal((string?)page["cursor"], (string?)page["messages"]![0]!["cursor"]);
-        await RecreateAsync(topic);
+        await RecreateTopicAsync(topic);
 
         var rejected = await _api.GetAsync($"{topic}/messages?from={page["cursor"]}{query}");
         Assert.Equal((HttpStatusCode.Gone, "offset-out-of-range"), (rejected.Status, rejected.ErrorCode));
@@ -33,7 +33,7 @@ public sealed class TopicCursorTests(SingleMemberFixture member) : IClassFixture
         var topic = await PublishAsync("recreated-offset", "old");
         var next = (await _api.GetAsync($"{topic}/messages?consumer=mailer")).Json["next"];
         Assert.Equal(HttpStatusCode.OK, (await _api.GetAsync($"{topic}/messages?consumer=mailer&from={next}")).Status);
-        await RecreateAsync(topic);
+        await RecreateTopicAsync(topic);
 
         var rejected = await _api.GetAsync($"{topic}/messages?consumer=mailer&from={next}");
 
@@ -67,7 +67,7 @@ public sealed class TopicCursorTests(SingleMemberFixture member) : IClassFixture
         var checkpoint = await _api.GetAsync($"{topic}/checkpoint");
         Assert.Equal(("1", cursor), (checkpoint.GetHeader("Ordo-Offset"), checkpoint.GetHeader("Ordo-Cursor")));
 
-        await RecreateAsync(topic);
+        await RecreateTopicAsync(topic);
         Assert.Equal("topic-not-found", (await AcknowledgeAsync()).ErrorCode);
         Assert.Equal("topic-not-found", (await SaveCheckpointAsync()).ErrorCode);
 
@@ -84,7 +84,7 @@ public sealed class TopicCursorTests(SingleMemberFixture member) : IClassFixture
     }
 
     /// <summary>Makes the new topic longer than the old one, so that only its ID gives it away.</summary>
-    private async Task RecreateAsync(string topic)
+    private async Task RecreateTopicAsync(string topic)
     {
         await _api.DeleteAsync(topic);
         await _api.SendAsync("POST", $"{topic}/messages?lines=true", "new 1\nnew 2\nnew 3", "text/plain");

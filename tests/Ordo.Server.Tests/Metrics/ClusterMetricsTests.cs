@@ -47,7 +47,7 @@ public sealed class TwoMemberTlsFixture : IAsyncLifetime
             ConfigureOptions = options =>
                 options with
                 {
-                    Tls = new TlsFiles(_folder["certificate.pem"], _folder["key.pem"], ""),
+                    Tls = new TlsFilePaths(_folder["certificate.pem"], _folder["key.pem"], ""),
                 },
         };
     }

@@ -15,7 +15,7 @@ public sealed class OtlpExportTests : IAsyncLifetime
     private const string MetricsExportPath = "/opentelemetry.proto.collector.metrics.v1.MetricsService/Export";
     private const string TracesExportPath = "/opentelemetry.proto.collector.trace.v1.TraceService/Export";
 
-    private readonly ConcurrentQueue<(string Path, string Text)> _received = [];
+    private readonly ConcurrentQueue<(string Path, string Text)> _receivedExports = [];
     private readonly int _port = FreePorts.AllocateTcp();
     private readonly WebApplication _collector;
 
@@ -56,10 +56,10 @@ public sealed class OtlpExportTests : IAsyncLifetime
 
     private Task WaitForExportAsync(string path, params string[] substrings) =>
         Eventually.TrueAsync(
-            () => $"{path} with {string.Join(", ", substrings)} among {_received.Count} messages",
+            () => $"{path} with {string.Join(", ", substrings)} among {_receivedExports.Count} messages",
             () =>
                 Task.FromResult(
-                    _received.Any(message =>
+                    _receivedExports.Any(message =>
                         message.Path == path
                         && substrings.All(substring => message.Text.Contains(substring, StringComparison.Ordinal))
                     )
@@ -73,7 +73,7 @@ public sealed class OtlpExportTests : IAsyncLifetime
     {
         using var body = new MemoryStream();
         await context.Request.Body.CopyToAsync(body);
-        _received.Enqueue((context.Request.Path, Encoding.Latin1.GetString(body.ToArray())));
+        _receivedExports.Enqueue((context.Request.Path, Encoding.Latin1.GetString(body.ToArray())));
         context.Response.ContentType = "application/grpc";
         context.Response.DeclareTrailer("grpc-status");
         await context.Response.Body.WriteAsync(new byte[5]);

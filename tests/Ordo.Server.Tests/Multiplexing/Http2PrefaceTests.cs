@@ -13,18 +13,18 @@ public sealed class Http2PrefaceTests
     {
         for (var split = 0; split < Preface.Length; split++)
         {
-            Assert.Equal(DetectedProtocol.Unknown, Http2Preface.DetectProtocol(CreateSequence(Preface[..split])));
+            Assert.Equal(DetectedProtocol.Unknown, Http2Preface.DetectProtocol(CreateByteSequence(Preface[..split])));
             Assert.Equal(
                 DetectedProtocol.Unknown,
-                Http2Preface.DetectProtocol(CreateSequence(Preface[..(split / 2)], Preface[(split / 2)..split]))
+                Http2Preface.DetectProtocol(CreateByteSequence(Preface[..(split / 2)], Preface[(split / 2)..split]))
             );
             Assert.Equal(
                 DetectedProtocol.Http2,
-                Http2Preface.DetectProtocol(CreateSequence(Preface[..split], Preface[split..]))
+                Http2Preface.DetectProtocol(CreateByteSequence(Preface[..split], Preface[split..]))
             );
             Assert.Equal(
                 DetectedProtocol.Http2,
-                Http2Preface.DetectProtocol(CreateSequence(Preface[..split], Preface[split..] + "more", "and more"))
+                Http2Preface.DetectProtocol(CreateByteSequence(Preface[..split], Preface[split..] + "more", "and more"))
             );
         }
     }
@@ -36,9 +36,12 @@ public sealed class Http2PrefaceTests
         {
             Assert.Equal(
                 DetectedProtocol.Http1,
-                Http2Preface.DetectProtocol(CreateSequence(Preface[..index], "\0" + Preface[(index + 1)..]))
+                Http2Preface.DetectProtocol(CreateByteSequence(Preface[..index], "\0" + Preface[(index + 1)..]))
             );
-            Assert.Equal(DetectedProtocol.Http1, Http2Preface.DetectProtocol(CreateSequence(Preface[..index] + "\0")));
+            Assert.Equal(
+                DetectedProtocol.Http1,
+                Http2Preface.DetectProtocol(CreateByteSequence(Preface[..index] + "\0"))
+            );
         }
     }
 
@@ -52,18 +55,18 @@ public sealed class Http2PrefaceTests
     [InlineData("O")]
     [InlineData("C")]
     public void Detects_an_HTTP_1_request_within_two_bytes(string prefix) =>
-        Assert.Equal(DetectedProtocol.Http1, Http2Preface.DetectProtocol(CreateSequence(prefix)));
+        Assert.Equal(DetectedProtocol.Http1, Http2Preface.DetectProtocol(CreateByteSequence(prefix)));
 
-    private static ReadOnlySequence<byte> CreateSequence(params string[] chunks)
+    private static ReadOnlySequence<byte> CreateByteSequence(params string[] chunks)
     {
-        var first = new Segment(chunks[0], null);
-        var last = chunks.Skip(1).Aggregate(first, (previous, chunk) => new Segment(chunk, previous));
+        var first = new ByteSequenceSegment(chunks[0], null);
+        var last = chunks.Skip(1).Aggregate(first, (previous, chunk) => new ByteSequenceSegment(chunk, previous));
         return new ReadOnlySequence<byte>(first, 0, last, last.Memory.Length);
     }
 
-    private sealed class Segment : ReadOnlySequenceSegment<byte>
+    private sealed class ByteSequenceSegment : ReadOnlySequenceSegment<byte>
     {
-        public Segment(string bytes, Segment? previous)
+        public ByteSequenceSegment(string bytes, ByteSequenceSegment? previous)
         {
             Memory = Encoding.Latin1.GetBytes(bytes);
             RunningIndex = previous is null ? 0 : previous.RunningIndex + previous.Memory.Length;

@@ -30,14 +30,14 @@ internal sealed class MultiProtocolPortHarness : ILoggerProvider, ILogger, IAsyn
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Logging.AddProvider(this);
         var loggerFactory = new LoggerFactory([this]);
-        Limiter = new ConnectionLimiter(
+        ConnectionLimiter = new ConnectionLimiter(
             "API",
             () => maxConnections,
             "",
             loggerFactory.CreateLogger<ConnectionLimiter>(),
             TimeProvider.System
         );
-        PendingLimiter = new ConnectionLimiter(
+        PendingConnectionLimiter = new ConnectionLimiter(
             "API",
             () => maxPending,
             "",
@@ -45,8 +45,8 @@ internal sealed class MultiProtocolPortHarness : ILoggerProvider, ILogger, IAsyn
             TimeProvider.System,
             "silent connections"
         );
-        Port = new MultiProtocolPort(Limiter, PendingLimiter, Clock);
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => Port.Listen(kestrel, Address, tls));
+        PortUnderTest = new MultiProtocolPort(ConnectionLimiter, PendingConnectionLimiter, Clock);
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => PortUnderTest.Listen(kestrel, Address, tls));
         MultiProtocolPort.AddServices(builder.Services);
         _app = builder.Build();
         _app.Run(HandleRequestAsync);
@@ -56,11 +56,11 @@ internal sealed class MultiProtocolPortHarness : ILoggerProvider, ILogger, IAsyn
 
     public ManualTimeProvider Clock { get; } = new();
 
-    public ConnectionLimiter Limiter { get; }
+    public ConnectionLimiter ConnectionLimiter { get; }
 
-    public ConnectionLimiter PendingLimiter { get; }
+    public ConnectionLimiter PendingConnectionLimiter { get; }
 
-    public MultiProtocolPort Port { get; }
+    public MultiProtocolPort PortUnderTest { get; }
 
     /// <summary>What the server logged as an error.</summary>
     public IEnumerable<string> LoggedErrors => _loggedErrors;

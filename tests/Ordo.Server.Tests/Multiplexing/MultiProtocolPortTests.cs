@@ -81,7 +81,10 @@ public sealed class MultiProtocolPortTests
         Assert.Equal(TimeSpan.FromSeconds(10), timer.DueTime);
         timer.Fire();
         await connection.AssertClosedAsync();
-        Assert.Equal((1L, 0L), (server.Port.TimedOutCount, server.PendingLimiter.RejectedCount));
+        Assert.Equal(
+            (1L, 0L),
+            (server.PortUnderTest.DetectionTimeoutCount, server.PendingConnectionLimiter.RejectedCount)
+        );
         await AssertServesBothProtocolsAsync(server);
         Assert.Empty(server.LoggedErrors);
     }
@@ -120,7 +123,7 @@ public sealed class MultiProtocolPortTests
         await connection.SendAsync(prefix);
         connection.ShutdownSend();
         await connection.AssertClosedAsync();
-        Assert.Equal(0, server.Port.TimedOutCount);
+        Assert.Equal(0, server.PortUnderTest.DetectionTimeoutCount);
     }
 
     [Fact]
@@ -131,11 +134,11 @@ public sealed class MultiProtocolPortTests
         {
             using var connection = await server.ConnectAsync();
             var timer = await server.Clock.WaitForNextTimerAsync();
-            connection.Reset();
+            connection.CloseWithTcpReset();
             await timer.Disposed;
         }
 
-        Assert.Equal(0, server.Port.TimedOutCount);
+        Assert.Equal(0, server.PortUnderTest.DetectionTimeoutCount);
         Assert.Empty(server.LoggedErrors);
     }
 
@@ -148,7 +151,7 @@ public sealed class MultiProtocolPortTests
         var timers = new[] { await server.Clock.WaitForNextTimerAsync(), await server.Clock.WaitForNextTimerAsync() };
         using var third = await server.ConnectAsync();
         await third.AssertClosedAsync();
-        Assert.Equal((1L, 0L), (server.PendingLimiter.RejectedCount, server.Limiter.RejectedCount));
+        Assert.Equal((1L, 0L), (server.PendingConnectionLimiter.RejectedCount, server.ConnectionLimiter.RejectedCount));
         await first.SendAsync(Http1Request);
         Assert.Equal(OkStatusLine, await first.ReceiveAsync(OkStatusLine.Length));
         await Task.WhenAny(timers.Select(timer => timer.Disposed));
@@ -167,7 +170,7 @@ public sealed class MultiProtocolPortTests
         await http2Client.GetStringAsync("/", TestContext.Current.CancellationToken);
         using var third = await server.ConnectAsync();
         await third.AssertClosedAsync();
-        Assert.Equal(1, server.Limiter.RejectedCount);
+        Assert.Equal(1, server.ConnectionLimiter.RejectedCount);
         Assert.Equal("HTTP/2", await http2Client.GetStringAsync("/", TestContext.Current.CancellationToken));
     }
 
@@ -193,7 +196,7 @@ public sealed class MultiProtocolPortTests
             listener.Start();
             await Task.WhenAll(timers.Select(timer => timer.Disposed));
             await idleConnection.AssertClosedAsync();
-            Assert.Equal(0, server.Port.TimedOutCount);
+            Assert.Equal(0, server.PortUnderTest.DetectionTimeoutCount);
             Assert.Empty(server.LoggedErrors);
         }
 
@@ -211,7 +214,7 @@ public sealed class MultiProtocolPortTests
         await using var server = await MultiProtocolPortHarness.StartAsync();
         using var client = server.CreateClient(HttpVersion.Version20);
         var bodyGate = new TaskCompletionSource();
-        using var content = new GatedContent(bodyGate.Task);
+        using var content = new BlockingHttpContent(bodyGate.Task);
         using var request = new HttpRequestMessage(HttpMethod.Post, "/")
         {
             Content = content,
@@ -243,7 +246,7 @@ public sealed class MultiProtocolPortTests
     }
 
     /// <summary>A body that ends when a test says so.</summary>
-    private sealed class GatedContent(Task gate) : HttpContent
+    private sealed class BlockingHttpContent(Task gate) : HttpContent
     {
         protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context)
         {

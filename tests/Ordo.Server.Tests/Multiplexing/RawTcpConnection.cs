@@ -38,7 +38,7 @@ internal sealed class RawTcpConnection : IDisposable
     public void ShutdownSend() => _socket.Shutdown(SocketShutdown.Send);
 
     /// <summary>Ends the connection as a client does that dies: with a reset.</summary>
-    public void Reset() => _socket.Close(0);
+    public void CloseWithTcpReset() => _socket.Close(0);
 
     /// <summary>The next <paramref name="count"/> bytes, fewer if the other side closes.</summary>
     public async Task<string> ReceiveAsync(int count)

@@ -96,7 +96,7 @@ public sealed class TlsProtocolNegotiationTests : IDisposable
         await first.AuthenticateAsClientAsync(CreateClientTlsOptions(), Cancellation);
         using var second = await server.ConnectAsync();
         await second.AssertClosedAsync();
-        Assert.Equal(1, server.Limiter.RejectedCount);
+        Assert.Equal(1, server.ConnectionLimiter.RejectedCount);
     }
 
     private static SslClientAuthenticationOptions CreateClientTlsOptions() =>

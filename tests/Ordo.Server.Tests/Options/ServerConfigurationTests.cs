@@ -63,7 +63,7 @@ public sealed class ServerConfigurationTests : IDisposable
             MaxBodyBytes = 2048,
             MaxPendingRequests = 20,
             MaxConnections = 50,
-            Tls = new TlsFiles(Path.GetFullPath("own.pem"), "/keys/own.key", ""),
+            Tls = new TlsFilePaths(Path.GetFullPath("own.pem"), "/keys/own.key", ""),
             LogLevel = LogLevel.Debug,
         };
         Assert.Equal(expected, options);
@@ -78,18 +78,18 @@ public sealed class ServerConfigurationTests : IDisposable
             ("election:timeoutMinMs", "500")
         );
         Assert.Equal(TimeSpan.FromMilliseconds(500), configuration.ToOptions().ElectionTimeoutMin);
-        var values = configuration.GetEffectiveValues().ToDictionary(value => value.Key);
+        var values = configuration.GetEffectiveSettings().ToDictionary(value => value.Key);
         Assert.Equal(
-            new EffectiveValue("election:timeoutMinMs", "500", "command line"),
+            new EffectiveSetting("election:timeoutMinMs", "500", "command line"),
             values["election:timeoutMinMs"]
         );
-        Assert.Equal(new EffectiveValue("election:heartbeatMs", "60", "file"), values["election:heartbeatMs"]);
-        Assert.Equal(new EffectiveValue("election:timeoutMaxMs", "600", "default"), values["election:timeoutMaxMs"]);
-        Assert.Equal(new EffectiveValue("listen", "127.0.0.1", "list of members"), values["listen"]);
-        Assert.Equal(new EffectiveValue("tls:certificate", "", "default"), values["tls:certificate"]);
-        Assert.Equal(new EffectiveValue("data", _directory["member-2"], "list of members"), values["data"]);
+        Assert.Equal(new EffectiveSetting("election:heartbeatMs", "60", "file"), values["election:heartbeatMs"]);
+        Assert.Equal(new EffectiveSetting("election:timeoutMaxMs", "600", "default"), values["election:timeoutMaxMs"]);
+        Assert.Equal(new EffectiveSetting("listen", "127.0.0.1", "list of members"), values["listen"]);
+        Assert.Equal(new EffectiveSetting("tls:certificate", "", "default"), values["tls:certificate"]);
+        Assert.Equal(new EffectiveSetting("data", _directory["member-2"], "list of members"), values["data"]);
         Assert.Equal(
-            new EffectiveValue("cluster:members:1:apiPort", "7420", "file"),
+            new EffectiveSetting("cluster:members:1:apiPort", "7420", "file"),
             values["cluster:members:1:apiPort"]
         );
     }

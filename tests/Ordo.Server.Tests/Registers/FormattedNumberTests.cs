@@ -6,7 +6,8 @@ namespace Ordo.Server.Tests.Registers;
 /// <summary>
 /// What the client library says of numbers with a format holds inside of a program and over gRPC alike.
 /// </summary>
-public sealed class FormattedNumberTests(ClientsFixture clients) : IClassFixture<ClientsFixture>
+public sealed class FormattedNumberTests(EmbeddedAndRemoteClientFixture clients)
+    : IClassFixture<EmbeddedAndRemoteClientFixture>
 {
     private static readonly DateOnly LastDayOfYear = new(2026, 12, 31);
 

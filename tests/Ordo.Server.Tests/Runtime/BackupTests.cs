@@ -132,7 +132,7 @@ public sealed class BackupTests
                 .Where(name => deletedPrefixes.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal)))
         )
         {
-            disk.Delete(name);
+            disk.DeleteFile(name);
         }
 
         var files = disk.ListFiles();
@@ -149,7 +149,7 @@ public sealed class BackupTests
 
     private static void FinishRestore(PendingRestore restore, ClusterConfiguration configuration, OrdoState state)
     {
-        restore.Write(FirstMember, configuration, state);
+        restore.WriteMemberFiles(FirstMember, configuration, state);
         restore.Complete();
     }
 

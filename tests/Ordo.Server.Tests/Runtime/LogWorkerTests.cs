@@ -32,7 +32,7 @@ public sealed class LogWorkerTests
     }
 
     [Fact]
-    public void Seals_the_last_record_after_an_idle_period()
+    public void Appends_a_tail_marker_after_an_idle_period()
     {
         _worker.AddJob(new LogJob(TestStorage.CreateRecord(1), default));
         _worker.Step();
@@ -56,7 +56,7 @@ public sealed class LogWorkerTests
             _worker.AddJob(new LogJob(TestStorage.CreateRecord(++last), default));
         }
 
-        Assert.True(_worker.IsBlocked);
+        Assert.True(_worker.IsWaitingForDiskSpace);
         Assert.Contains(new FreeSpaceInput(HasFreeSpace: false), _inputs.Drain());
         Assert.Equal(LogWorkerAction.Wait, _worker.Step());
 
@@ -64,7 +64,7 @@ public sealed class LogWorkerTests
         Assert.Equal(LogWorkerAction.Continue, _worker.Step());
         Assert.Equal(LogWorkerAction.Flush, _worker.Step());
         Assert.Equal(last, _worker.Flush().Batch.PersistId);
-        Assert.False(_worker.IsBlocked);
+        Assert.False(_worker.IsWaitingForDiskSpace);
     }
 
     [Fact]
@@ -81,5 +81,5 @@ public sealed class LogWorkerTests
         return _worker.WaitTime;
     }
 
-    private int CountRecords() => LogDump.Read(_disk).OfType<RecordItem>().Count();
+    private int CountRecords() => LogDump.Read(_disk).OfType<ScannedRecord>().Count();
 }

@@ -28,7 +28,7 @@ public sealed class MemberDirectoryTests
 
         foreach (var name in disk.ListFiles().Where(name => name.StartsWith("wal-", StringComparison.Ordinal)))
         {
-            disk.Delete(name);
+            disk.DeleteFile(name);
         }
 
         using var reopened = MemberDirectory.Open(disk, "data", Self);

@@ -161,7 +161,7 @@ public sealed class MemberHostTests : IDisposable
     }
 
     [Fact]
-    public async Task Peer_below_the_cluster_feature_level_is_asked_to_upgrade()
+    public async Task Rejects_a_peer_below_the_cluster_feature_level()
     {
         await using var host = StartNewHost(members: 1);
         var outdatedHandshake = new Handshake(
@@ -355,7 +355,7 @@ public sealed class MemberHostTests : IDisposable
 
         resumeFlush.Set();
         var startedAt = Stopwatch.GetTimestamp();
-        while (_disk.TryLock(StorageLock.FileName) is null)
+        while (_disk.TryLockFile(StorageLock.FileName) is null)
         {
             Assert.True(
                 Stopwatch.GetElapsedTime(startedAt) < MemberInputRecorder.DefaultTimeout,

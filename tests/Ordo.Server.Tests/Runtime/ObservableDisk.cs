@@ -22,20 +22,20 @@ internal sealed class ObservableDisk(MemoryDisk disk) : IDisk
 
     public IReadOnlyList<string> ListFiles() => disk.ListFiles();
 
-    public IDiskFile Create(string name) => new ObservableFile(this, disk.Create(name));
+    public IDiskFile CreateFile(string name) => new ObservableFile(this, disk.CreateFile(name));
 
-    public IDiskFile Open(string name, FileAccess access = FileAccess.ReadWrite) =>
-        new ObservableFile(this, disk.Open(name, access));
+    public IDiskFile OpenFile(string name, FileAccess access = FileAccess.ReadWrite) =>
+        new ObservableFile(this, disk.OpenFile(name, access));
 
-    public void Rename(string from, string to) => disk.Rename(from, to);
+    public void RenameFile(string from, string to) => disk.RenameFile(from, to);
 
-    public void Delete(string name) => disk.Delete(name);
+    public void DeleteFile(string name) => disk.DeleteFile(name);
 
-    public void Quarantine(string name, string folder) => disk.Quarantine(name, folder);
+    public void QuarantineFile(string name, string folder) => disk.QuarantineFile(name, folder);
 
     public void FlushDirectory() => disk.FlushDirectory();
 
-    public IDisposable? TryLock(string name) => disk.TryLock(name);
+    public IDisposable? TryLockFile(string name) => disk.TryLockFile(name);
 
     private sealed class ObservableFile(ObservableDisk disk, IDiskFile file) : IDiskFile
     {

@@ -15,7 +15,7 @@ public sealed class SnapshotJobRunnerTests : IDisposable
     private readonly RecordingLogger _logs = new();
     private readonly MemberMetrics _metrics = new();
     private readonly List<Exception> _failures = [];
-    private readonly List<LogIndex> _released = [];
+    private readonly List<LogIndex> _compactedLogIndexes = [];
     private readonly CancellationTokenSource _stop = new();
     private readonly MemberStorage _storage;
     private readonly SnapshotJobRunner _runner;
@@ -25,7 +25,7 @@ public sealed class SnapshotJobRunnerTests : IDisposable
         _storage = TestStorage.Open(_disk);
         _runner = new SnapshotJobRunner(
             _storage,
-            _released.Add,
+            _compactedLogIndexes.Add,
             _metrics,
             _inputs.Record,
             _failures.Add,
@@ -42,14 +42,14 @@ public sealed class SnapshotJobRunnerTests : IDisposable
         {
             var runner = new SnapshotJobRunner(
                 _storage,
-                log.ReleaseUpTo,
+                log.EnqueueLogCompaction,
                 _metrics,
                 _inputs.Record,
                 _failures.Add,
                 _logs,
                 _stop.Token
             );
-            runner.Schedule(TestStorage.CreateInstallEffects(last));
+            runner.ScheduleJobs(TestStorage.CreateInstallEffects(last));
             Assert.Equal(new LogIndex(last), (await _inputs.ExpectNextAsync<SnapshotInstalledInput>()).Index);
             await runner.WhenIdle;
         }
@@ -62,15 +62,15 @@ public sealed class SnapshotJobRunnerTests : IDisposable
     public async Task Snapshot_install_fails_on_a_full_disk_and_can_be_retried()
     {
         _disk.CapacityBytes = 0;
-        _runner.Schedule(TestStorage.CreateInstallEffects(5));
+        _runner.ScheduleJobs(TestStorage.CreateInstallEffects(5));
         Assert.Equal(
             new SnapshotInstallFailedInput(new LogIndex(5)),
             await _inputs.ExpectNextAsync<SnapshotInstallFailedInput>()
         );
         _disk.CapacityBytes = long.MaxValue;
-        _runner.Schedule(TestStorage.CreateInstallEffects(5));
+        _runner.ScheduleJobs(TestStorage.CreateInstallEffects(5));
         await _inputs.ExpectNextAsync<SnapshotInstalledInput>();
-        Assert.Equal([new LogIndex(5)], _released);
+        Assert.Equal([new LogIndex(5)], _compactedLogIndexes);
         Assert.Empty(_failures);
     }
 
@@ -80,16 +80,16 @@ public sealed class SnapshotJobRunnerTests : IDisposable
         _disk.CapacityBytes = 0;
         for (var index = 1; index <= 3; index++)
         {
-            _runner.Schedule(CreateSaveEffects(index));
+            _runner.ScheduleJobs(CreateSaveEffects(index));
             Assert.False((await _inputs.ExpectNextAsync<SnapshotSavedInput>()).Succeeded);
         }
 
-        Assert.Empty(_released);
+        Assert.Empty(_compactedLogIndexes);
         Assert.Equal(3, _metrics.SnapshotDiskFullCount);
         Assert.Single(_logs.GetMessages(LogLevel.Warning));
 
         _disk.CapacityBytes = long.MaxValue;
-        _runner.Schedule(CreateSaveEffects(4));
+        _runner.ScheduleJobs(CreateSaveEffects(4));
         Assert.True((await _inputs.ExpectNextAsync<SnapshotSavedInput>()).Succeeded);
         await _runner.WhenIdle;
         Assert.Equal((1, 3), (_metrics.SnapshotCount, _metrics.SnapshotDiskFullCount));
@@ -102,7 +102,7 @@ public sealed class SnapshotJobRunnerTests : IDisposable
         var snapshot = CreateSaveEffects(5).SnapshotToSave!;
         _storage.SaveSnapshot(snapshot, _stop.Token);
         _disk.FlipBits(_disk.ListFiles().Single(name => name.StartsWith("snapshot-", StringComparison.Ordinal)), 70, 1);
-        _runner.Schedule(new MemberEffects { ShouldScrub = true });
+        _runner.ScheduleJobs(new MemberEffects { ShouldScrub = true });
         var corruption = await _inputs.ExpectNextAsync<CorruptionInput>();
         await _runner.WhenIdle;
         Assert.StartsWith(
@@ -110,7 +110,7 @@ public sealed class SnapshotJobRunnerTests : IDisposable
             Assert.Single(_logs.GetMessages(LogLevel.Warning)),
             StringComparison.Ordinal
         );
-        Assert.Equal(1, _metrics.RepairCount);
+        Assert.Equal(1, _metrics.CorruptionRepairCount);
 
         _storage.SaveSnapshot(snapshot, _stop.Token); // There is one already.
         Assert.Throws<CorruptSnapshotException>(_storage.Scrub);
@@ -145,7 +145,7 @@ public sealed class SnapshotJobRunnerTests : IDisposable
         _disk.CapacityBytes = 0;
         var effects = new MemberEffects();
         effects.SnapshotPartsToWrite.Add(parts[1]);
-        _runner.Schedule(effects);
+        _runner.ScheduleJobs(effects);
         await _inputs.ExpectNextAsync<SnapshotInstallFailedInput>();
         Assert.Equal(fileCountBefore, _disk.ListFiles().Count);
         Assert.False(_storage.TryWriteSnapshotPart(parts[1], out _, _stop.Token)); // It begins anew.
@@ -155,7 +155,7 @@ public sealed class SnapshotJobRunnerTests : IDisposable
     public async Task Stopping_cancels_snapshot_writes_without_a_failure()
     {
         await _stop.CancelAsync();
-        _runner.Schedule(CreateSaveEffects(1));
+        _runner.ScheduleJobs(CreateSaveEffects(1));
         await _runner.WhenIdle;
         Assert.Throws<OperationCanceledException>(() =>
             _storage.SaveSnapshot(CreateSaveEffects(1).SnapshotToSave!, _stop.Token)

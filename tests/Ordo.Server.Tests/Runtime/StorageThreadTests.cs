@@ -18,14 +18,14 @@ public sealed class StorageThreadTests
         using var storage = TestStorage.Open(observableDisk);
         _disk.CapacityBytes = 0;
         var last = 1L;
-        for (; storage.TryWrite(TestStorage.CreateRecord(last)); last++)
+        for (; storage.TryWriteRecord(TestStorage.CreateRecord(last)); last++)
         {
             storage.Flush();
         }
 
         using (var thread = StartThread(storage))
         {
-            thread.Write(TestStorage.CreateRecord(last));
+            thread.EnqueueRecord(TestStorage.CreateRecord(last));
             await WaitForFreeSpaceCheckAsync(observableDisk);
             await WaitForFreeSpaceCheckAsync(observableDisk); // The first look may have been for later; this one is for the record,
             await WaitForFreeSpaceCheckAsync(observableDisk); // and before this one it was told what came of that.
@@ -38,15 +38,15 @@ public sealed class StorageThreadTests
     }
 
     [Fact]
-    public void Disposal_writes_and_seals_pending_records()
+    public void Disposal_writes_pending_records_and_a_tail_marker()
     {
         using var storage = TestStorage.Open(_disk);
         using (var thread = StartThread(storage))
         {
-            thread.Write(TestStorage.CreateRecord(1));
+            thread.EnqueueRecord(TestStorage.CreateRecord(1));
         }
 
-        var records = LogDump.Read(_disk).OfType<RecordItem>().ToList();
+        var records = LogDump.Read(_disk).OfType<ScannedRecord>().ToList();
         Assert.Equal([false, false, true], records.Select(record => record.Payload.IsEmpty));
         Assert.Empty(_failures);
     }
@@ -59,7 +59,7 @@ public sealed class StorageThreadTests
         using (var thread = new StorageThread(storage, new MemberMetrics(), "test", _inputs.Record, failed.SetResult))
         {
             _disk.InjectPermanentFailure(0);
-            thread.Write(TestStorage.CreateRecord(1));
+            thread.EnqueueRecord(TestStorage.CreateRecord(1));
             Assert.IsType<WalFailedException>(
                 await failed.Task.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken)
             );

@@ -79,7 +79,7 @@ internal static class TestStorage
         var index = 0L;
         while (storage.LogSegmentCount < segments)
         {
-            Assert.True(storage.TryWrite(CreateRecord(++index)));
+            Assert.True(storage.TryWriteRecord(CreateRecord(++index)));
             storage.Flush();
         }
 

@@ -5,24 +5,24 @@ namespace Ordo.Testing.Tests;
 /// <summary>Each fault looks to the caller as the real one does, and leaves behind what the real one does.</summary>
 public sealed class OrdoFaultsTests : IAsyncLifetime
 {
-    private OrdoTestMember _ordo = null!;
+    private OrdoTestMember _member = null!;
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    private ISequence Orders => _ordo.Client.GetSequence("orders");
+    private ISequence OrdersSequence => _member.Client.GetSequence("orders");
 
-    public async ValueTask InitializeAsync() => _ordo = await OrdoTestMember.StartAsync();
+    public async ValueTask InitializeAsync() => _member = await OrdoTestMember.StartAsync();
 
-    public ValueTask DisposeAsync() => _ordo.DisposeAsync();
+    public ValueTask DisposeAsync() => _member.DisposeAsync();
 
     [Fact]
     public async Task Unavailable_calls_have_no_effect()
     {
-        _ordo.Faults.FailAsUnavailable(2);
-        Assert.Equal(2, _ordo.Faults.PendingCount);
+        _member.Faults.FailAsUnavailable(2);
+        Assert.Equal(2, _member.Faults.PendingCount);
         await Assert.ThrowsAsync<OrdoUnavailableException>(NextAsync);
         await Assert.ThrowsAsync<OrdoUnavailableException>(() =>
-            Orders.CreateAsync(start: 7, cancellationToken: Cancellation)
+            OrdersSequence.CreateAsync(start: 7, cancellationToken: Cancellation)
         );
         Assert.Equal(1, await NextAsync());
     }
@@ -30,19 +30,19 @@ public sealed class OrdoFaultsTests : IAsyncLifetime
     [Fact]
     public async Task Dropped_request_has_unknown_outcome_and_no_effect()
     {
-        _ordo.Faults.DropRequests();
+        _member.Faults.DropRequests();
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => NextAsync("k"));
-        Assert.Null(await Orders.GetByIdempotencyKeyAsync("k", cancellationToken: Cancellation));
+        Assert.Null(await OrdersSequence.GetByIdempotencyKeyAsync("k", cancellationToken: Cancellation));
         Assert.Equal(1, await NextAsync("k"));
     }
 
     [Fact]
     public async Task Dropped_response_takes_effect_and_a_retry_returns_the_same_ID()
     {
-        _ordo.Faults.DropResponses(2);
+        _member.Faults.DropResponses(2);
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => NextAsync("k"));
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => NextAsync());
-        var replayed = await Orders.NextAsync(1, "k", Cancellation);
+        var replayed = await OrdersSequence.NextAsync(1, "k", Cancellation);
         Assert.Equal((1, true), (replayed.First, replayed.IsReplayed));
         Assert.Equal(3, await NextAsync());
     }
@@ -50,29 +50,31 @@ public sealed class OrdoFaultsTests : IAsyncLifetime
     [Fact]
     public async Task Faults_are_consumed_in_order_and_not_by_reads()
     {
-        _ordo.Faults.DropResponses();
-        _ordo.Faults.FailAsUnavailable();
-        Assert.Null(await Orders.GetAsync(cancellationToken: Cancellation));
+        _member.Faults.DropResponses();
+        _member.Faults.FailAsUnavailable();
+        Assert.Null(await OrdersSequence.GetAsync(cancellationToken: Cancellation));
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() =>
-            Orders.CreateAsync(start: 5, cancellationToken: Cancellation)
+            OrdersSequence.CreateAsync(start: 5, cancellationToken: Cancellation)
         );
-        await Assert.ThrowsAsync<OrdoUnavailableException>(() => Orders.RemoveAsync(Cancellation));
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() => OrdersSequence.RemoveAsync(Cancellation));
         Assert.Equal(5, await NextAsync());
     }
 
     [Fact]
     public async Task Invalid_arguments_consume_no_fault()
     {
-        _ordo.Faults.FailAsUnavailable();
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(async () => await Orders.NextAsync(0, Cancellation));
-        Assert.Equal(1, _ordo.Faults.PendingCount);
-        Assert.Throws<ArgumentOutOfRangeException>(() => _ordo.Faults.FailAsUnavailable(0));
+        _member.Faults.FailAsUnavailable();
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(async () =>
+            await OrdersSequence.NextAsync(0, Cancellation)
+        );
+        Assert.Equal(1, _member.Faults.PendingCount);
+        Assert.Throws<ArgumentOutOfRangeException>(() => _member.Faults.FailAsUnavailable(0));
     }
 
     [Fact]
     public async Task Paused_call_waits_for_Resume_without_blocking_others()
     {
-        var paused = _ordo.Faults.PauseNextCall();
+        var paused = _member.Faults.PauseNextCall();
         var id = NextAsync();
         await paused.WhenPaused.WaitAsync(Cancellation);
         Assert.Equal(1, await NextAsync());
@@ -84,9 +86,9 @@ public sealed class OrdoFaultsTests : IAsyncLifetime
     [Fact]
     public async Task Canceled_paused_call_still_reports_its_ID()
     {
-        var paused = _ordo.Faults.PauseNextCall();
+        var paused = _member.Faults.PauseNextCall();
         using var cancellation = new CancellationTokenSource();
-        var id = Orders.NextAsync(cancellation.Token).AsTask();
+        var id = OrdersSequence.NextAsync(cancellation.Token).AsTask();
         await paused.WhenPaused.WaitAsync(Cancellation);
         await cancellation.CancelAsync();
         var canceled = await Assert.ThrowsAsync<OrdoCanceledException>(() => id);
@@ -99,31 +101,34 @@ public sealed class OrdoFaultsTests : IAsyncLifetime
     public async Task Leader_loss_makes_calls_unavailable_until_Reset()
     {
         Assert.Equal(1, await NextAsync());
-        _ordo.Faults.LoseLeader();
+        _member.Faults.LoseLeader();
         await Assert.ThrowsAsync<OrdoUnavailableException>(() => NextAsync());
-        await Assert.ThrowsAsync<OrdoUnavailableException>(() => Orders.GetAsync(cancellationToken: Cancellation));
-        Assert.Equal(1, (await Orders.GetAsync(ReadLevel.Local, Cancellation))!.LastId);
-        var cluster = await _ordo.Client.DescribeClusterAsync(Cancellation);
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() =>
+            OrdersSequence.GetAsync(cancellationToken: Cancellation)
+        );
+        Assert.Equal(1, (await OrdersSequence.GetAsync(ReadLevel.Local, Cancellation))!.LastId);
+        var cluster = await _member.Client.DescribeClusterAsync(Cancellation);
         Assert.Equal((null, "candidate"), (cluster.LeaderId, cluster.Members[0].Role));
-        _ordo.Faults.Reset();
+        _member.Faults.Reset();
         Assert.Equal(2, await NextAsync());
-        Assert.Equal(1, (await _ordo.Client.DescribeClusterAsync(Cancellation)).LeaderId);
+        Assert.Equal(1, (await _member.Client.DescribeClusterAsync(Cancellation)).LeaderId);
     }
 
     [Fact]
     public async Task Reset_clears_pending_faults_and_resumes_paused_calls()
     {
-        var paused = _ordo.Faults.PauseNextCall();
-        _ordo.Faults.FailAsUnavailable(3);
+        var paused = _member.Faults.PauseNextCall();
+        _member.Faults.FailAsUnavailable(3);
         var id = NextAsync();
         await paused.WhenPaused.WaitAsync(Cancellation);
-        _ordo.Faults.Reset();
+        _member.Faults.Reset();
         Assert.Equal(1, await id);
-        Assert.Equal(0, _ordo.Faults.PendingCount);
+        Assert.Equal(0, _member.Faults.PendingCount);
         Assert.Equal(2, await NextAsync());
     }
 
     private Task<long> NextAsync() => NextAsync(null);
 
-    private Task<long> NextAsync(string? idempotencyKey) => Orders.NextAsync(idempotencyKey, Cancellation).AsTask();
+    private Task<long> NextAsync(string? idempotencyKey) =>
+        OrdersSequence.NextAsync(idempotencyKey, Cancellation).AsTask();
 }

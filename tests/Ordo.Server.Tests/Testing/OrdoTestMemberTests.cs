@@ -6,31 +6,31 @@ namespace Ordo.Testing.Tests;
 /// <summary>A member for tests gives what a server gives, without its surroundings.</summary>
 public sealed class OrdoTestMemberTests : IAsyncLifetime
 {
-    private OrdoTestMember _ordo = null!;
+    private OrdoTestMember _member = null!;
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    private ISequence Orders => _ordo.Client.GetSequence("orders");
+    private ISequence OrdersSequence => _member.Client.GetSequence("orders");
 
-    public async ValueTask InitializeAsync() => _ordo = await OrdoTestMember.StartAsync();
+    public async ValueTask InitializeAsync() => _member = await OrdoTestMember.StartAsync();
 
-    public ValueTask DisposeAsync() => _ordo.DisposeAsync();
+    public ValueTask DisposeAsync() => _member.DisposeAsync();
 
     [Fact]
     public async Task Each_instance_issues_its_own_consecutive_IDs()
     {
         await using var other = await OrdoTestMember.StartAsync();
-        Assert.Equal(1, await Orders.NextAsync(Cancellation));
-        Assert.Equal(new IdRange(2, 4), await Orders.NextAsync(3, Cancellation));
+        Assert.Equal(1, await OrdersSequence.NextAsync(Cancellation));
+        Assert.Equal(new IdRange(2, 4), await OrdersSequence.NextAsync(3, Cancellation));
         Assert.Equal(1, await other.Client.GetSequence("orders").NextAsync(Cancellation));
-        Assert.Equal(4, (await Orders.GetAsync(cancellationToken: Cancellation))!.LastId);
+        Assert.Equal(4, (await OrdersSequence.GetAsync(cancellationToken: Cancellation))!.LastId);
     }
 
     [Fact]
     public async Task Concurrent_callers_get_unique_IDs()
     {
         var ids = await Task.WhenAll(
-            Enumerable.Range(0, 500).Select(_ => Task.Run(() => Orders.NextAsync(Cancellation).AsTask()))
+            Enumerable.Range(0, 500).Select(_ => Task.Run(() => OrdersSequence.NextAsync(Cancellation).AsTask()))
         );
         Assert.Equal(Enumerable.Range(1, 500).Select(id => (long)id), ids.Order());
     }
@@ -51,13 +51,13 @@ public sealed class OrdoTestMemberTests : IAsyncLifetime
     [Fact]
     public async Task Idempotency_keys_expire_only_when_time_is_advanced()
     {
-        await Orders.CreateAsync(keyRetention: TimeSpan.FromHours(1), cancellationToken: Cancellation);
-        var issued = await Orders.NextAsync(1, "k", Cancellation);
+        await OrdersSequence.CreateAsync(keyRetention: TimeSpan.FromHours(1), cancellationToken: Cancellation);
+        var issued = await OrdersSequence.NextAsync(1, "k", Cancellation);
         Assert.Equal(OrdoTestOptions.DefaultStartTime + TimeSpan.FromHours(1), issued.KeyExpiresAt);
-        _ordo.AdvanceTime(TimeSpan.FromHours(1) - TimeSpan.FromMilliseconds(1));
-        Assert.Equal(issued with { IsReplayed = true }, await Orders.NextAsync(1, "k", Cancellation));
-        _ordo.AdvanceTime(TimeSpan.FromMilliseconds(1));
-        Assert.Equal(2, await Orders.NextAsync("k", Cancellation));
+        _member.AdvanceTime(TimeSpan.FromHours(1) - TimeSpan.FromMilliseconds(1));
+        Assert.Equal(issued with { IsReplayed = true }, await OrdersSequence.NextAsync(1, "k", Cancellation));
+        _member.AdvanceTime(TimeSpan.FromMilliseconds(1));
+        Assert.Equal(2, await OrdersSequence.NextAsync("k", Cancellation));
     }
 
     [Fact]
@@ -70,16 +70,16 @@ public sealed class OrdoTestMemberTests : IAsyncLifetime
             (await ordo.Client.GetSequence("a").NextAsync(1, "k", Cancellation)).KeyExpiresAt
         );
         Assert.Throws<InvalidOperationException>(() => ordo.AdvanceTime(TimeSpan.Zero));
-        Assert.Throws<ArgumentOutOfRangeException>(() => _ordo.AdvanceTime(TimeSpan.FromTicks(-1)));
+        Assert.Throws<ArgumentOutOfRangeException>(() => _member.AdvanceTime(TimeSpan.FromTicks(-1)));
     }
 
     [Fact]
     public async Task Acknowledged_IDs_survive_a_restart()
     {
-        Assert.Equal(1, await Orders.NextAsync("k", Cancellation));
-        await _ordo.RestartAsync();
-        Assert.Equal(1, await Orders.NextAsync("k", Cancellation));
-        Assert.Equal(2, await Orders.NextAsync(Cancellation));
+        Assert.Equal(1, await OrdersSequence.NextAsync("k", Cancellation));
+        await _member.RestartAsync();
+        Assert.Equal(1, await OrdersSequence.NextAsync("k", Cancellation));
+        Assert.Equal(2, await OrdersSequence.NextAsync(Cancellation));
     }
 
     [Fact]

@@ -6,40 +6,42 @@ namespace Ordo.Testing.Tests;
 /// <summary>Messages and replicas over a member in memory, with its faults.</summary>
 public sealed class OrdoTestMemberTopicTests : IAsyncLifetime
 {
-    private OrdoTestMember _ordo = null!;
+    private OrdoTestMember _member = null!;
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    private ITopic Scores => _ordo.Client.GetTopic("scores");
+    private ITopic ScoresTopic => _member.Client.GetTopic("scores");
 
-    public async ValueTask InitializeAsync() => _ordo = await OrdoTestMember.StartAsync();
+    public async ValueTask InitializeAsync() => _member = await OrdoTestMember.StartAsync();
 
-    public ValueTask DisposeAsync() => _ordo.DisposeAsync();
+    public ValueTask DisposeAsync() => _member.DisposeAsync();
 
     [Fact]
     public async Task Publish_retry_with_the_same_key_returns_the_original_offset()
     {
-        _ordo.Faults.DropResponses();
+        _member.Faults.DropResponses();
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(async () =>
-            await Scores.PublishAsync("1:0", idempotencyKey: "goal-1", Cancellation)
+            await ScoresTopic.PublishAsync("1:0", idempotencyKey: "goal-1", Cancellation)
         );
-        Assert.Equal(1, await Scores.PublishAsync("1:0", idempotencyKey: "goal-1", Cancellation));
-        _ordo.Faults.FailAsUnavailable();
+        Assert.Equal(1, await ScoresTopic.PublishAsync("1:0", idempotencyKey: "goal-1", Cancellation));
+        _member.Faults.FailAsUnavailable();
         await Assert.ThrowsAsync<OrdoUnavailableException>(async () =>
-            await Scores.PublishAsync("2:0", cancellationToken: Cancellation)
+            await ScoresTopic.PublishAsync("2:0", cancellationToken: Cancellation)
         );
-        Assert.Equal(1, (await Scores.GetAsync(cancellationToken: Cancellation))!.LastOffset);
+        Assert.Equal(1, (await ScoresTopic.GetAsync(cancellationToken: Cancellation))!.LastOffset);
     }
 
     [Fact]
     public async Task Reader_resumes_after_a_member_restart()
     {
-        await Scores.PublishAsync("1:0", cancellationToken: Cancellation);
-        await using var messages = Scores.ReadAsync(cancellationToken: Cancellation).GetAsyncEnumerator(Cancellation);
+        await ScoresTopic.PublishAsync("1:0", cancellationToken: Cancellation);
+        await using var messages = ScoresTopic
+            .ReadAsync(cancellationToken: Cancellation)
+            .GetAsyncEnumerator(Cancellation);
         Assert.True(await messages.MoveNextAsync());
         var next = messages.MoveNextAsync().AsTask();
-        await _ordo.RestartAsync();
-        await Scores.PublishAsync("1:1", cancellationToken: Cancellation);
+        await _member.RestartAsync();
+        await ScoresTopic.PublishAsync("1:1", cancellationToken: Cancellation);
         Assert.True(await next);
         Assert.Equal((2, "1:1"), (messages.Current.Offset, messages.Current.Text));
     }
@@ -47,28 +49,28 @@ public sealed class OrdoTestMemberTopicTests : IAsyncLifetime
     [Fact]
     public async Task Replica_returns_the_result_despite_a_dropped_response()
     {
-        await using var scoreboard = await Scores.JoinAsync<Scoreboard>(cancellationToken: Cancellation);
+        await using var scoreboard = await ScoresTopic.JoinAsync<Scoreboard>(cancellationToken: Cancellation);
         Assert.Equal(1, await scoreboard.SubmitAsync(new GoalScored("home"), Cancellation));
-        _ordo.Faults.DropResponses();
+        _member.Faults.DropResponses();
         Assert.Equal(2, await scoreboard.SubmitAsync(new GoalScored("home"), Cancellation));
-        _ordo.Faults.DropRequests();
+        _member.Faults.DropRequests();
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() =>
             scoreboard.SubmitAsync(new GoalScored("home"), Cancellation)
         );
-        _ordo.Faults.FailAsUnavailable();
+        _member.Faults.FailAsUnavailable();
         await Assert.ThrowsAsync<OrdoUnavailableException>(() =>
             scoreboard.SubmitAsync(new GoalScored("home"), Cancellation)
         );
 
-        await _ordo.RestartAsync();
+        await _member.RestartAsync();
         Assert.Equal(3, await scoreboard.SubmitAsync(new GoalScored("home"), Cancellation));
     }
 
     [Fact]
     public async Task A_retry_with_the_same_key_gets_the_result_whose_response_was_lost()
     {
-        await using var tally = await Scores.JoinAsync<Tally>(cancellationToken: Cancellation);
-        _ordo.Faults.DropResponses();
+        await using var tally = await ScoresTopic.JoinAsync<Tally>(cancellationToken: Cancellation);
+        _member.Faults.DropResponses();
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => tally.SubmitAsync(2, "k", Cancellation));
         Assert.Equal(5, await tally.SubmitAsync(3, Cancellation));
         Assert.Equal(2, await tally.SubmitAsync(2, "k", Cancellation));
@@ -77,17 +79,20 @@ public sealed class OrdoTestMemberTopicTests : IAsyncLifetime
     [Fact]
     public async Task A_replica_checkpoints_after_its_first_command()
     {
-        await using var tally = await Scores.JoinAsync<Tally>(cancellationToken: Cancellation);
+        await using var tally = await ScoresTopic.JoinAsync<Tally>(cancellationToken: Cancellation);
         await tally.SubmitAsync(1, Cancellation);
         await Eventually.TrueAsync("there is a checkpoint", async () =>
-            await Scores.GetCheckpointAsync(Cancellation) is not null
+            await ScoresTopic.GetCheckpointAsync(Cancellation) is not null
         );
     }
 
     [Fact]
-    public async Task The_first_command_whose_effect_a_checkpoint_would_lose_fails_the_test()
+    public async Task Test_replica_fails_as_soon_as_a_checkpoint_would_lose_state()
     {
-        await using var tally = await Scores.JoinAsync(new Tally.LossySerializer(), cancellationToken: Cancellation);
+        await using var tally = await ScoresTopic.JoinAsync(
+            new Tally.LossySerializer(),
+            cancellationToken: Cancellation
+        );
         var failure = await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => tally.SubmitAsync(1, Cancellation));
         Assert.Contains("Tally._sum", failure.Message, StringComparison.Ordinal);
     }

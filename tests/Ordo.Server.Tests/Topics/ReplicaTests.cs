@@ -3,7 +3,7 @@ using Ordo.Client;
 namespace Ordo.Server.Tests.Topics;
 
 /// <summary>A state of a user's is the same in every process, whatever becomes of messages and processes.</summary>
-public sealed class ReplicaTests(ClientsFixture clients) : IClassFixture<ClientsFixture>
+public sealed class ReplicaTests(EmbeddedAndRemoteClientFixture clients) : IClassFixture<EmbeddedAndRemoteClientFixture>
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 

@@ -4,7 +4,7 @@ using Ordo.Client;
 namespace Ordo.Server.Tests.Topics;
 
 /// <summary>What the client library says of topics holds inside of a program and over gRPC alike.</summary>
-public sealed class TopicTests(ClientsFixture clients) : IClassFixture<ClientsFixture>
+public sealed class TopicTests(EmbeddedAndRemoteClientFixture clients) : IClassFixture<EmbeddedAndRemoteClientFixture>
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -232,7 +232,7 @@ public sealed class TopicTests(ClientsFixture clients) : IClassFixture<ClientsFi
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_checkpoint_of_a_removed_topic_is_not_stored_in_its_successor(bool remote)
+    public async Task Checkpoint_of_a_removed_topic_is_not_stored_in_the_recreated_topic(bool remote)
     {
         var topic = clients.GetClient(remote).GetTopic($"successor-{remote}");
         var removed = await topic.CreateAsync(cancellationToken: Cancellation);

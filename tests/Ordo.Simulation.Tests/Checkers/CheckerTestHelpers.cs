@@ -48,10 +48,10 @@ internal static class CheckerTestHelpers
             Status = CommandStatus.Ok,
             FirstValue = first,
             LastValue = last,
-            Step = 1,
+            SequenceStep = 1,
         };
 
     /// <summary>The checker sees that a promise is broken, and says so in its own name.</summary>
     public static void AssertViolation(string checker, Action action) =>
-        Assert.Equal(checker, Assert.Throws<InvariantViolationException>(action).Checker);
+        Assert.Equal(checker, Assert.Throws<InvariantViolationException>(action).CheckerName);
 }

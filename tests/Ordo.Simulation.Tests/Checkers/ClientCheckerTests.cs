@@ -6,21 +6,21 @@ namespace Ordo.Simulation.Tests.Checkers;
 /// <summary>The checkers of what clients see: a good history passes, a bad one does not.</summary>
 public sealed class ClientCheckerTests
 {
-    private static readonly NextIdsCommand NextIds = new("a");
-    private static readonly NextIdsCommand NextIdsWithKey = new("a", IdempotencyKey: "k");
+    private static readonly NextIdsCommand CommandWithoutKey = new("a");
+    private static readonly NextIdsCommand CommandWithKey = new("a", IdempotencyKey: "k");
 
     [Fact]
     public void Detects_skipped_or_repeated_ids()
     {
         var checker = new IdOrderChecker();
-        checker.OnApplied(CreateExecution(1, NextIds, 1, 1));
-        checker.OnApplied(CreateExecution(2, NextIds with { Count = 2 }, 2, 3));
-        AssertViolation(nameof(IdOrderChecker), () => checker.OnApplied(CreateExecution(3, NextIds, 5, 5)));
-        AssertViolation(nameof(IdOrderChecker), () => checker.OnApplied(CreateExecution(3, NextIds, 3, 3)));
+        checker.OnApplied(CreateExecution(1, CommandWithoutKey, 1, 1));
+        checker.OnApplied(CreateExecution(2, CommandWithoutKey with { Count = 2 }, 2, 3));
+        AssertViolation(nameof(IdOrderChecker), () => checker.OnApplied(CreateExecution(3, CommandWithoutKey, 5, 5)));
+        AssertViolation(nameof(IdOrderChecker), () => checker.OnApplied(CreateExecution(3, CommandWithoutKey, 3, 3)));
         checker.OnApplied(
             CreateExecution(3, new RemoveSequenceCommand("a"), result: CommandResult.FromStatus(CommandStatus.Ok))
         );
-        checker.OnApplied(CreateExecution(4, NextIds, 1, 1));
+        checker.OnApplied(CreateExecution(4, CommandWithoutKey, 1, 1));
     }
 
     [Fact]
@@ -34,20 +34,22 @@ public sealed class ClientCheckerTests
                 result: CommandResult.FromStatus(CommandStatus.Ok)
             )
         );
-        AssertViolation(nameof(IdOrderChecker), () => checker.OnApplied(CreateExecution(2, NextIds, 1, 1)));
-        checker.OnApplied(CreateExecution(2, NextIds, result: CreateIdsResult(10, 10) with { Step = 5 }));
-        AssertViolation(nameof(IdOrderChecker), () => checker.OnApplied(CreateExecution(3, NextIds, 11, 11)));
+        AssertViolation(nameof(IdOrderChecker), () => checker.OnApplied(CreateExecution(2, CommandWithoutKey, 1, 1)));
+        checker.OnApplied(
+            CreateExecution(2, CommandWithoutKey, result: CreateIdsResult(10, 10) with { SequenceStep = 5 })
+        );
+        AssertViolation(nameof(IdOrderChecker), () => checker.OnApplied(CreateExecution(3, CommandWithoutKey, 11, 11)));
     }
 
     [Fact]
     public void Detects_ids_returned_twice_or_never_issued()
     {
         var checker = new IdOrderChecker();
-        checker.OnApplied(CreateExecution(1, NextIds, 1, 1));
+        checker.OnApplied(CreateExecution(1, CommandWithoutKey, 1, 1));
         Assert.Equal(1ul, checker.CheckResponse("a", CreateIdsResult(1, 1)).Position);
         AssertViolation(nameof(IdOrderChecker), () => checker.CheckResponse("a", CreateIdsResult(1, 1)));
         AssertViolation(nameof(IdOrderChecker), () => checker.CheckResponse("a", CreateIdsResult(2, 2)));
-        checker.OnApplied(CreateExecution(2, NextIds, 2, 2));
+        checker.OnApplied(CreateExecution(2, CommandWithoutKey, 2, 2));
         AssertViolation(nameof(IdOrderChecker), () => checker.CheckResponse("a", CreateIdsResult(2, 3)));
     }
 
@@ -96,14 +98,14 @@ public sealed class ClientCheckerTests
     public void Detects_a_command_applied_twice_or_out_of_order()
     {
         var checker = new ExactlyOnceChecker();
-        checker.OnApplied(CreateExecution(1, NextIds, 1, 1, commandNumber: 1));
+        checker.OnApplied(CreateExecution(1, CommandWithoutKey, 1, 1, commandNumber: 1));
         AssertViolation(nameof(ExactlyOnceChecker), () =>
-            checker.OnApplied(CreateExecution(2, NextIds, 2, 2, commandNumber: 1))
+            checker.OnApplied(CreateExecution(2, CommandWithoutKey, 2, 2, commandNumber: 1))
         );
         AssertViolation(nameof(ExactlyOnceChecker), () =>
-            checker.OnApplied(CreateExecution(2, NextIds, 2, 2, commandNumber: 3))
+            checker.OnApplied(CreateExecution(2, CommandWithoutKey, 2, 2, commandNumber: 3))
         );
-        checker.OnApplied(CreateExecution(2, NextIds, 2, 2, commandNumber: 2));
+        checker.OnApplied(CreateExecution(2, CommandWithoutKey, 2, 2, commandNumber: 2));
     }
 
     [Fact]
@@ -111,12 +113,12 @@ public sealed class ClientCheckerTests
     {
         var checker = new ExactlyOnceChecker();
         AssertViolation(nameof(ExactlyOnceChecker), () => checker.CheckResponse("a", "k", CreateIdsResult(1, 1)));
-        checker.OnApplied(CreateExecution(1, NextIdsWithKey, 1, 1));
-        checker.OnApplied(CreateExecution(2, NextIdsWithKey, result: CreateIdsResult(1, 1) with { IsReplayed = true }));
+        checker.OnApplied(CreateExecution(1, CommandWithKey, 1, 1));
+        checker.OnApplied(CreateExecution(2, CommandWithKey, result: CreateIdsResult(1, 1) with { IsReplayed = true }));
         checker.OnApplied(
             CreateExecution(
                 3,
-                NextIdsWithKey with
+                CommandWithKey with
                 {
                     Count = 2,
                 },
@@ -125,10 +127,10 @@ public sealed class ClientCheckerTests
         );
         Assert.Equal(1ul, checker.CheckResponse("a", "k", CreateIdsResult(1, 1) with { IsReplayed = true }).Position);
         AssertViolation(nameof(ExactlyOnceChecker), () => checker.CheckResponse("a", "k", CreateIdsResult(2, 2)));
-        AssertViolation(nameof(ExactlyOnceChecker), () => checker.OnApplied(CreateExecution(4, NextIdsWithKey, 2, 2)));
+        AssertViolation(nameof(ExactlyOnceChecker), () => checker.OnApplied(CreateExecution(4, CommandWithKey, 2, 2)));
         AssertViolation(nameof(ExactlyOnceChecker), () =>
             checker.OnApplied(
-                CreateExecution(5, NextIdsWithKey, result: CreateIdsResult(7, 7) with { IsReplayed = true })
+                CreateExecution(5, CommandWithKey, result: CreateIdsResult(7, 7) with { IsReplayed = true })
             )
         );
         AssertViolation(nameof(ExactlyOnceChecker), () => checker.CheckKeyReuseRejection("a", "other"));
@@ -140,11 +142,11 @@ public sealed class ClientCheckerTests
         var checker = new ExactlyOnceChecker();
         var request = new SessionRequestId(7, 1, 1);
         AssertViolation(nameof(ExactlyOnceChecker), () => checker.CheckResponse(request, CreateIdsResult(1, 1)));
-        checker.OnApplied(CreateExecution(1, NextIds, 1, 1, session: request));
+        checker.OnApplied(CreateExecution(1, CommandWithoutKey, 1, 1, session: request));
         checker.OnApplied(
             CreateExecution(
                 2,
-                NextIds,
+                CommandWithoutKey,
                 result: CommandResult.FromStatus(CommandStatus.ResponseDiscarded),
                 session: request
             )
@@ -152,7 +154,7 @@ public sealed class ClientCheckerTests
         Assert.Equal(1ul, checker.CheckResponse(request, CreateIdsResult(1, 1)).Position);
         AssertViolation(nameof(ExactlyOnceChecker), () => checker.CheckResponse(request, CreateIdsResult(2, 2)));
         AssertViolation(nameof(ExactlyOnceChecker), () =>
-            checker.OnApplied(CreateExecution(3, NextIds, 2, 2, session: request))
+            checker.OnApplied(CreateExecution(3, CommandWithoutKey, 2, 2, session: request))
         );
     }
 
@@ -161,7 +163,7 @@ public sealed class ClientCheckerTests
     {
         var checker = new ExactlyOnceChecker();
         checker.CheckNeverApplied("a", "k");
-        checker.OnApplied(CreateExecution(1, NextIdsWithKey, 1, 1));
+        checker.OnApplied(CreateExecution(1, CommandWithKey, 1, 1));
         AssertViolation(nameof(ExactlyOnceChecker), () => checker.CheckNeverApplied("a", "k"));
     }
 
@@ -169,13 +171,13 @@ public sealed class ClientCheckerTests
     public void Detects_a_mismatch_between_applied_and_acknowledged_requests()
     {
         var checker = new ExactlyOnceChecker();
-        checker.OnApplied(CreateExecution(1, NextIds, 1, 1));
+        checker.OnApplied(CreateExecution(1, CommandWithoutKey, 1, 1));
         AssertViolation(nameof(ExactlyOnceChecker), checker.CheckFinalState);
-        checker.OnPlainRequestCompleted(Member1, 1, NextIds, acknowledged: false);
+        checker.OnAtMostOnceRequestCompleted(Member1, 1, CommandWithoutKey, acknowledged: false);
         checker.CheckFinalState();
-        checker.OnPlainRequestCompleted(Member1, 1, NextIds, acknowledged: true);
+        checker.OnAtMostOnceRequestCompleted(Member1, 1, CommandWithoutKey, acknowledged: true);
         checker.CheckFinalState();
-        checker.OnPlainRequestCompleted(Member1, 1, NextIds, acknowledged: true);
+        checker.OnAtMostOnceRequestCompleted(Member1, 1, CommandWithoutKey, acknowledged: true);
         AssertViolation(nameof(ExactlyOnceChecker), checker.CheckFinalState);
     }
 }

@@ -9,26 +9,36 @@ public sealed class RegisterNumberCheckerTests
     private const string CheckerName = nameof(RegisterNumberChecker);
 
     private static readonly DateOnly LastDayOfYear = new(2026, 12, 31);
-    private static readonly IssueNumbersCommand IssueCommand = new("i", LastDayOfYear, IdempotencyKey: "k");
+    private static readonly IssueNumbersCommand SampleIssueNumbersCommand = new(
+        "i",
+        LastDayOfYear,
+        IdempotencyKey: "k"
+    );
 
     private readonly RegisterNumberChecker _checker = new();
 
     public RegisterNumberCheckerTests() =>
-        _checker.OnApplied(CreateExecution(1, IssueCommand, result: CreateIssueResult(1, LastDayOfYear)));
+        _checker.OnApplied(CreateExecution(1, SampleIssueNumbersCommand, result: CreateIssueResult(1, LastDayOfYear)));
 
     [Fact]
     public void Detects_a_gap_a_duplicate_and_a_number_in_the_wrong_year()
     {
         AssertViolation(CheckerName, () =>
-            _checker.OnApplied(CreateExecution(2, IssueCommand, result: CreateIssueResult(1, LastDayOfYear)))
+            _checker.OnApplied(
+                CreateExecution(2, SampleIssueNumbersCommand, result: CreateIssueResult(1, LastDayOfYear))
+            )
         );
         AssertViolation(CheckerName, () =>
-            _checker.OnApplied(CreateExecution(2, IssueCommand, result: CreateIssueResult(3, LastDayOfYear)))
+            _checker.OnApplied(
+                CreateExecution(2, SampleIssueNumbersCommand, result: CreateIssueResult(3, LastDayOfYear))
+            )
         );
         AssertViolation(CheckerName, () =>
-            _checker.OnApplied(CreateExecution(2, IssueCommand, result: CreateIssueResult(1, LastDayOfYear.AddDays(1))))
+            _checker.OnApplied(
+                CreateExecution(2, SampleIssueNumbersCommand, result: CreateIssueResult(1, LastDayOfYear.AddDays(1)))
+            )
         );
-        _checker.OnApplied(CreateExecution(2, IssueCommand, result: CreateIssueResult(2, LastDayOfYear)));
+        _checker.OnApplied(CreateExecution(2, SampleIssueNumbersCommand, result: CreateIssueResult(2, LastDayOfYear)));
     }
 
     [Fact]
@@ -50,7 +60,7 @@ public sealed class RegisterNumberCheckerTests
             _checker.OnApplied(
                 CreateExecution(
                     3,
-                    IssueCommand,
+                    SampleIssueNumbersCommand,
                     result: CreateIssueResult(1, LastDayOfYear) with
                     {
                         IsReplayedByKey = true,
@@ -62,7 +72,9 @@ public sealed class RegisterNumberCheckerTests
             CreateExecution(3, new ClosePeriodCommand("i", "2026"), result: CommandResult.FromStatus(CommandStatus.Ok))
         );
         AssertViolation(CheckerName, () =>
-            _checker.OnApplied(CreateExecution(4, IssueCommand, result: CreateIssueResult(2, LastDayOfYear)))
+            _checker.OnApplied(
+                CreateExecution(4, SampleIssueNumbersCommand, result: CreateIssueResult(2, LastDayOfYear))
+            )
         );
     }
 
@@ -86,10 +98,10 @@ public sealed class RegisterNumberCheckerTests
             Status = CommandStatus.Ok,
             FirstValue = id,
             LastValue = id,
-            Step = 1,
-            Template = new NumberTemplate(date, $"{date.Year}-", 1, ""),
+            SequenceStep = 1,
+            NumberTemplate = new NumberTemplate(date, $"{date.Year}-", 1, ""),
         };
 
-    private static NumberDescription CreateNumberDescription(string? voidReason) =>
+    private static IssuedNumberDescription CreateNumberDescription(string? voidReason) =>
         new("2026", 1, "2026-1", LastDayOfYear, 0, "k", 0, voidReason);
 }

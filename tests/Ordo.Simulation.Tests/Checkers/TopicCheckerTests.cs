@@ -110,11 +110,16 @@ public sealed class TopicCheckerTests
         var offsets = new TopicOffsetChecker();
         offsets.OnApplied(CreateExecution(1, CreatePublishCommand("a", "!", "b"), 1, 3));
         var checker = new ReplicaStateChecker(offsets);
-        var (a, b) = (ReplicaClient.Apply(0, "a"), ReplicaClient.Apply(ReplicaClient.Apply(0, "a"), "b"));
+        var (a, b) = (
+            TopicReplicaClient.ApplyMessage(0, "a"),
+            TopicReplicaClient.ApplyMessage(TopicReplicaClient.ApplyMessage(0, "a"), "b")
+        );
         checker.CheckState(1, 3, b);
         checker.CheckState(1, 2, a);
         AssertViolation(nameof(ReplicaStateChecker), () => checker.CheckState(1, 3, a));
-        AssertViolation(nameof(ReplicaStateChecker), () => checker.CheckState(1, 3, ReplicaClient.Apply(b, "b")));
+        AssertViolation(nameof(ReplicaStateChecker), () =>
+            checker.CheckState(1, 3, TopicReplicaClient.ApplyMessage(b, "b"))
+        );
         AssertViolation(nameof(ReplicaStateChecker), () => checker.CheckState(1, 4, b));
     }
 

@@ -12,7 +12,7 @@ public sealed class EtcdLeaderTests
 {
     private const ulong DefaultIncarnation = 5;
 
-    private static readonly MemberId Self = new(1);
+    private static readonly MemberId LocalMemberId = new(1);
     private static readonly Instant Now = new(1);
 
     [Theory]
@@ -81,10 +81,10 @@ public sealed class EtcdLeaderTests
         Assert.False(leader.IsMemberLagging);
     }
 
-    private static EtcdLeader CreateLeader(ulong incarnation = DefaultIncarnation)
+    private static EtcdLeaderAdapter CreateLeader(ulong incarnation = DefaultIncarnation)
     {
-        var leader = new EtcdLeader(
-            Self,
+        var leader = new EtcdLeaderAdapter(
+            LocalMemberId,
             new RecoveredState(
                 RaftRecoveredState.Empty,
                 new OrdoState(),
@@ -92,30 +92,34 @@ public sealed class EtcdLeaderTests
                 MemberMetadata.Empty
             )
         );
-        leader.Clock.Observe(1000, Now, Now);
+        leader.ClusterClock.Observe(1000, Now, Now);
         return leader;
     }
 
     /// <summary>The first batch of a start, as etcd holds it.</summary>
-    private static StoredKey CreateStoredBatch(
-        EtcdLeader leader,
+    private static EtcdKeyValue CreateStoredBatch(
+        EtcdLeaderAdapter leader,
         string sequence,
         int commands,
         ulong incarnation = DefaultIncarnation
     )
     {
         leader.Receive(
-            new ForwardedCommands(incarnation, FirstNumber: 1, [.. Enumerable.Range(1, commands).Select(EncodeCommand)])
+            new ForwardedCommands(
+                incarnation,
+                FirstCommandNumber: 1,
+                [.. Enumerable.Range(1, commands).Select(EncodeCommand)]
+            )
         );
         var (name, value) = leader.DequeueBatch(Now)!.Value;
-        return new StoredKey(name, CreateRevision: 10, ModRevision: 10, value);
+        return new EtcdKeyValue(name, CreateRevision: 10, ModRevision: 10, value);
 
         ReadOnlyMemory<byte> EncodeCommand(int number)
         {
             var writer = new ByteWriter();
             CommandCodec.Encode(
                 writer,
-                new Origin(Self, incarnation, (ulong)number),
+                new Origin(LocalMemberId, incarnation, (ulong)number),
                 timeMs: 0,
                 session: null,
                 new NextIdsCommand(sequence)

@@ -9,7 +9,7 @@ namespace Ordo.Server.Backends.Etcd.Tests;
 /// </summary>
 public sealed class EtcdSimulationTests
 {
-    private static readonly FaultTheme Theme = new(
+    private static readonly FaultTheme EtcdFaultTheme = new(
         "etcd",
         "member killed",
         "member power loss",
@@ -25,26 +25,26 @@ public sealed class EtcdSimulationTests
         "full disk"
     )
     {
-        IncludesOtherKinds = false,
+        IncludesOtherFaultKinds = false,
     };
 
     [Fact]
     public void Invariants_hold_under_member_and_etcd_faults()
     {
         var firstSeed = (ulong)TestSeed.Get();
-        var count = TestRun.ChooseRounds(defaultTier: 8, higherTiers: 30);
+        var count = TestRun.ChooseRoundCountByTier(defaultTier: 8, higherTiers: 30);
         var (trimmed, overwritten) = (0L, 0L);
         for (var seed = firstSeed; seed < firstSeed + (ulong)count; seed++)
         {
             var profile = SimulationProfile.CreateRandom(new SeededRandom(seed), "all") with
             {
-                Theme = Theme,
+                FaultTheme = EtcdFaultTheme,
                 BootstrapsByHandshake = false,
                 BootstrapsByClusterName = false,
                 HasRollingUpgrade = false,
             };
             var etcd = new SimulatedEtcd(seed, profile);
-            var violation = InvariantViolationException.Capture(etcd.World.Run);
+            var violation = InvariantViolationException.RunAndCatch(etcd.World.Run);
             Assert.True(violation is null, $"seed {seed}: {violation}");
             trimmed += etcd.TrimmedKeyCount;
             overwritten += etcd.OverwrittenKeyCount;

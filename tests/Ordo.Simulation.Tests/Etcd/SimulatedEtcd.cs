@@ -13,9 +13,9 @@ internal sealed class SimulatedEtcd
 
     private readonly SimulationWorld _world;
     private readonly SeededRandom _random;
-    private readonly Dictionary<string, StoredKey> _keys = [];
-    private readonly List<StoredKey> _puts = []; // As a watch tells them: those that overwrite, too.
-    private readonly Dictionary<MemberId, MemberStatus> _statuses = [];
+    private readonly Dictionary<string, EtcdKeyValue> _keys = [];
+    private readonly List<EtcdKeyValue> _putHistory = []; // As a watch tells them: those that overwrite, too.
+    private readonly Dictionary<MemberId, MemberStatus> _memberStatuses = [];
     private readonly Dictionary<MemberId, long> _snapshotRevisions = [];
     private Connection? _leaseHolder;
     private Instant _leaseExpiresAt;
@@ -34,9 +34,9 @@ internal sealed class SimulatedEtcd
             time += _random.NextInRange(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(15))
         )
         {
-            _world.Events.ScheduleAfter(time, () =>
+            _world.EventQueue.ScheduleAfter(time, () =>
                 _unavailableUntil =
-                    _world.Events.Now + _random.NextInRange(TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(2))
+                    _world.EventQueue.Now + _random.NextInRange(TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(2))
             );
         }
     }
@@ -57,20 +57,21 @@ internal sealed class SimulatedEtcd
     /// is tried again.
     /// </summary>
     private void SendRequest(MemberProcess process, Func<Action> request) =>
-        process.Schedule(_world.PickClientDelay(), () =>
+        process.ScheduleAction(_world.PickClientNetworkDelay(), () =>
         {
-            var isUnavailable = _world.Events.Now < _unavailableUntil;
+            var isUnavailable = _world.EventQueue.Now < _unavailableUntil;
             var onResponse = isUnavailable ? null : request();
             if (onResponse is not null && !_random.NextBool(0.02))
             {
-                process.Schedule(
-                    _world.PickClientDelay() + _random.NextInRange(TimeSpan.Zero, _world.Profile.FlushLatency.Max),
+                process.ScheduleAction(
+                    _world.PickClientNetworkDelay()
+                        + _random.NextInRange(TimeSpan.Zero, _world.Profile.FlushLatency.Max),
                     onResponse
                 );
             }
             else
             {
-                process.Schedule(
+                process.ScheduleAction(
                     _random.NextInRange(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(500)),
                     () => SendRequest(process, request)
                 );
@@ -81,11 +82,11 @@ internal sealed class SimulatedEtcd
     {
         Revision += 1 + _random.Next(3); // Others write, too.
         var existing = _keys.GetValueOrDefault(name);
-        _puts.Add(_keys[name] = new StoredKey(name, existing?.CreateRevision ?? Revision, Revision, value));
+        _putHistory.Add(_keys[name] = new EtcdKeyValue(name, existing?.CreateRevision ?? Revision, Revision, value));
         OverwrittenKeyCount += existing is null ? 0 : 1;
     }
 
-    private KeyReadResult Read(List<KeyRange> ranges) =>
+    private KeyReadResult ReadRanges(List<KeyRange> ranges) =>
         new(
             Revision,
             [
@@ -99,13 +100,13 @@ internal sealed class SimulatedEtcd
         );
 
     /// <summary>Removes what all durable snapshots cover; a name that is gone is new again.</summary>
-    private void Trim()
+    private void TrimKeysCoveredBySnapshots()
     {
-        var minSnapshotRevision = _world.Members.Min(member => _snapshotRevisions.GetValueOrDefault(member));
-        TrimmedKeyCount += _puts
+        var minSnapshotRevision = _world.MemberIds.Min(member => _snapshotRevisions.GetValueOrDefault(member));
+        TrimmedKeyCount += _putHistory
             .Where(put => put.CreateRevision < minSnapshotRevision)
             .Count(put => _keys.Remove(put.Name));
-        _puts.RemoveAll(put => put.CreateRevision < minSnapshotRevision);
+        _putHistory.RemoveAll(put => put.CreateRevision < minSnapshotRevision);
     }
 
     /// <summary>The way of one member's process to etcd, as <see cref="EtcdBackend"/> is in production.</summary>
@@ -115,67 +116,71 @@ internal sealed class SimulatedEtcd
 
         private readonly SimulatedEtcd _etcd;
         private readonly MemberProcess _process;
-        private readonly EtcdLeader _leader;
+        private readonly EtcdLeaderAdapter _etcdLeader;
         private readonly HashSet<Handshake> _postedHandshakes = [];
         private long _lastWatchedRevision;
 
         public Connection(SimulatedEtcd etcd, MemberProcess process, RecoveredState recovered)
         {
             (_etcd, _process) = (etcd, process);
-            _leader = new EtcdLeader(process.IdWithGeneration, recovered);
-            _lastWatchedRevision = _leader.LastRevision - 1;
-            process.Post(
+            _etcdLeader = new EtcdLeaderAdapter(process.IdWithGeneration, recovered);
+            _lastWatchedRevision = _etcdLeader.LastRevision - 1;
+            process.PostInput(
                 new HandshakeInput(
-                    process.BeginHandshake(BootstrapMachine.ExternalBackendId) with
+                    process.BeginHandshake(BootstrapMachine.ExternalBackendMemberId) with
                     {
-                        From = BootstrapMachine.ExternalBackendId,
+                        From = BootstrapMachine.ExternalBackendMemberId,
                         MaxFeatureLevel = int.MaxValue,
                     }
                 )
             );
-            _etcd.SendRequest(process, Register);
+            _etcd.SendRequest(process, RegisterMember);
         }
 
-        public void Send(PeerMessage message)
+        public void SendToLeader(PeerMessage message)
         {
-            _leader.Receive(message);
+            _etcdLeader.Receive(message);
             FlushOutbox();
             WriteNextBatch();
             if (message is MemberStatus status)
             {
-                _etcd._statuses[_process.IdWithGeneration] = status;
+                _etcd._memberStatuses[_process.IdWithGeneration] = status;
             }
 
-            if (_leader.DequeueReads() is { Count: > 0 } reads)
+            if (_etcdLeader.DequeueReads() is { Count: > 0 } reads)
             {
-                var missingRanges = _leader.GetMissingRanges();
+                var missingRanges = _etcdLeader.GetMissingLogRanges();
                 _etcd.SendRequest(_process, () =>
                 {
-                    var found = _etcd.Read(missingRanges);
+                    var found = _etcd.ReadRanges(missingRanges);
                     return () =>
                     {
-                        _leader.ConfirmReads(found, reads);
+                        _etcdLeader.ConfirmReads(found, reads);
                         FlushOutbox();
                     };
                 });
             }
         }
 
-        public void OnSnapshotSaved(Raft.LogIndex index) => _leader.OnSnapshotSaved(index);
+        public void OnSnapshotSaved(Raft.LogIndex index) => _etcdLeader.OnSnapshotSaved(index);
 
         /// <summary>What its snapshot ends with must stay, and must still be there.</summary>
-        private Action Register()
+        private Action RegisterMember()
         {
-            _etcd._snapshotRevisions[_process.Id] = _leader.LastRevision;
+            _etcd._snapshotRevisions[_process.Id] = _etcdLeader.LastRevision;
             _etcd._clusterTimeMs =
                 _etcd._clusterTimeMs > 0
                     ? _etcd._clusterTimeMs
-                    : _process.Host.Clock.GetWallClockMs(_etcd._world.Events.Now);
-            if (!_leader.MatchesLastBatch(_etcd._puts.Find(put => put.CreateRevision >= _leader.LastRevision)))
+                    : _process.Host.Clock.GetWallClockMs(_etcd._world.EventQueue.Now);
+            if (
+                !_etcdLeader.MatchesLastBatch(
+                    _etcd._putHistory.Find(put => put.CreateRevision >= _etcdLeader.LastRevision)
+                )
+            )
             {
                 throw new InvariantViolationException(
                     "EtcdLogIntegrity",
-                    $"M{_process.Id} does not find what it had last, at revision {_leader.LastRevision}"
+                    $"M{_process.Id} does not find what it had last, at revision {_etcdLeader.LastRevision}"
                 );
             }
 
@@ -194,14 +199,14 @@ internal sealed class SimulatedEtcd
         {
             var maxEvents = _etcd._random.NextBool(0.5) ? int.MaxValue : _etcd._random.Next(5);
             var events = _etcd
-                ._puts.Skip(_etcd._puts.FindLastIndex(put => put.ModRevision <= _lastWatchedRevision) + 1)
+                ._putHistory.Skip(_etcd._putHistory.FindLastIndex(put => put.ModRevision <= _lastWatchedRevision) + 1)
                 .Take(maxEvents)
                 .ToList();
-            _leader.AppendBatches(events, _process.Now);
+            _etcdLeader.AppendBatches(events, _process.Now);
             _lastWatchedRevision = events.LastOrDefault()?.ModRevision ?? _lastWatchedRevision;
             FlushOutbox();
             WriteNextBatch();
-            _process.Schedule(
+            _process.ScheduleAction(
                 _etcd._random.NextInRange(
                     TimeSpan.FromMicroseconds(100),
                     TimeSpan.FromMilliseconds(_etcd._random.NextBool(0.02) ? 1000 : 5)
@@ -212,7 +217,7 @@ internal sealed class SimulatedEtcd
 
         private void WriteNextBatch()
         {
-            if (_leader.DequeueBatch(_process.Now) is not var (name, value))
+            if (_etcdLeader.DequeueBatch(_process.Now) is not var (name, value))
             {
                 return;
             }
@@ -220,7 +225,7 @@ internal sealed class SimulatedEtcd
             if (_etcd._random.NextBool(0.05))
             {
                 // The first try hangs somewhere, and may outlive the second, the key, and the process.
-                _etcd._world.Events.ScheduleAfter(
+                _etcd._world.EventQueue.ScheduleAfter(
                     _etcd._random.NextInRange(TimeSpan.Zero, TimeSpan.FromSeconds(8)),
                     () => _etcd.Put(name, value)
                 );
@@ -231,7 +236,7 @@ internal sealed class SimulatedEtcd
                 _etcd.Put(name, value);
                 return () =>
                 {
-                    _leader.OnBatchStored();
+                    _etcdLeader.OnBatchStored();
                     WriteNextBatch();
                 };
             });
@@ -239,9 +244,9 @@ internal sealed class SimulatedEtcd
 
         private void SendHeartbeat() => _etcd.SendRequest(_process, () => () =>
                 {
-                    _leader.SendHeartbeat();
+                    _etcdLeader.SendHeartbeat();
                     FlushOutbox();
-                    _process.Schedule(HeartbeatInterval, SendHeartbeat);
+                    _process.ScheduleAction(HeartbeatInterval, SendHeartbeat);
                 });
 
         /// <summary>
@@ -249,7 +254,7 @@ internal sealed class SimulatedEtcd
         /// </summary>
         private void RunMaintenance() => _etcd.SendRequest(_process, () =>
             {
-                var now = _etcd._world.Events.Now;
+                var now = _etcd._world.EventQueue.Now;
                 if (_etcd._leaseHolder == this || now >= _etcd._leaseExpiresAt)
                 {
                     (_etcd._leaseHolder, _etcd._leaseExpiresAt) = (this, now + LeaseDuration);
@@ -259,49 +264,51 @@ internal sealed class SimulatedEtcd
                 var (clusterTimeMs, requestedAt) = (_etcd._clusterTimeMs, _process.Now);
                 _etcd._snapshotRevisions[_process.Id] = Math.Max(
                     _etcd._snapshotRevisions[_process.Id],
-                    _leader.SnapshotRevision
+                    _etcdLeader.SnapshotRevision
                 );
-                _etcd.Trim();
+                _etcd.TrimKeysCoveredBySnapshots();
                 return () =>
                 {
-                    _leader.Clock.Observe(clusterTimeMs, requestedAt, _process.Now);
+                    _etcdLeader.ClusterClock.Observe(clusterTimeMs, requestedAt, _process.Now);
                     if (
                         holdsLease
                         && _etcd._clusterTimeMs == clusterTimeMs
-                        && _leader.Clock.Estimate(_process.Now) is { } estimateMs
+                        && _etcdLeader.ClusterClock.Estimate(_process.Now) is { } estimateMs
                     )
                     {
-                        _leader.Clock.Observe(_etcd._clusterTimeMs = estimateMs, _process.Now, _process.Now);
+                        _etcdLeader.ClusterClock.Observe(_etcd._clusterTimeMs = estimateMs, _process.Now, _process.Now);
                     }
 
                     foreach (
-                        var (other, status) in _etcd._statuses.Where(other => other.Key != _process.IdWithGeneration)
+                        var (other, status) in _etcd._memberStatuses.Where(other =>
+                            other.Key != _process.IdWithGeneration
+                        )
                     )
                     {
-                        _process.Post(new PeerMessageInput(other, status));
+                        _process.PostInput(new PeerMessageInput(other, status));
                     }
 
                     foreach (
                         var handshake in _etcd
-                            ._world.Hosts.Where(host => host.Id != _process.Id && host.Process is not null)
+                            ._world.Hosts.Where(host => host.MemberId != _process.Id && host.Process is not null)
                             .Select(host => host.Process!.BeginHandshake(_process.IdWithGeneration))
                             .Where(_postedHandshakes.Add)
                     )
                     {
-                        _process.Post(new HandshakeInput(handshake));
+                        _process.PostInput(new HandshakeInput(handshake));
                     }
 
                     WriteNextBatch();
-                    _process.Schedule(TimeSpan.FromSeconds(1), RunMaintenance);
+                    _process.ScheduleAction(TimeSpan.FromSeconds(1), RunMaintenance);
                 };
             });
 
         private void FlushOutbox()
         {
-            _leader.Outbox.ForEach(message =>
-                _process.Post(new PeerMessageInput(BootstrapMachine.ExternalBackendId, message))
+            _etcdLeader.Outbox.ForEach(message =>
+                _process.PostInput(new PeerMessageInput(BootstrapMachine.ExternalBackendMemberId, message))
             );
-            _leader.Outbox.Clear();
+            _etcdLeader.Outbox.Clear();
         }
     }
 }

@@ -37,9 +37,9 @@ public sealed class LabExperimentTests
             new ManualFault(FromMilliseconds(3_500), "start-2"),
         ]); // Nothing else any more, and the first is past.
         RunInSteps(interactive, 2_000, stepMs: 16);
-        interactive.Inject("kill-2");
+        interactive.InjectFault("kill-2");
         RunInSteps(interactive, 3_500, stepMs: 3);
-        interactive.Inject("power-4"); // Before what waits for the same instant.
+        interactive.InjectFault("power-4"); // Before what waits for the same instant.
         RunInSteps(interactive, 6_000, stepMs: 250);
 
         ManualFault[] faults =
@@ -62,7 +62,7 @@ public sealed class LabExperimentTests
     [Fact]
     public void Invariants_hold_under_random_manual_faults()
     {
-        foreach (var seed in TestSeed.GetSeeds(0, TestRun.ChooseRounds(defaultTier: 4, higherTiers: 12)))
+        foreach (var seed in TestSeed.GetSeeds(0, TestRun.ChooseRoundCountByTier(defaultTier: 4, higherTiers: 12)))
         {
             var random = new SeededRandom(seed);
             var experiment = new LabExperiment(seed, 3 + random.Next(5));
@@ -71,20 +71,23 @@ public sealed class LabExperimentTests
             {
                 experiment.RunUntil(FromMilliseconds(timeMs));
                 faults.Add(
-                    new ManualFault(experiment.World.Events.Now, PickFaultSpec(random, experiment.World.Hosts.Count))
+                    new ManualFault(
+                        experiment.World.EventQueue.Now,
+                        PickFaultSpec(random, experiment.World.Hosts.Count)
+                    )
                 );
-                experiment.Inject(faults[^1].Spec);
+                experiment.InjectFault(faults[^1].Spec);
             }
 
             HealAllFaults(experiment);
-            var positionBefore = experiment.World.Checkers.Position;
+            var positionBefore = experiment.World.Checkers.ReferenceStatePosition;
             experiment.RunUntil(FromMilliseconds(40_000));
             Assert.True(
                 experiment.Violation is null,
                 $"seed {seed}: {experiment.Violation?.Message}; {string.Join(", ", faults)}"
             );
             Assert.True(
-                experiment.World.Checkers.Position > positionBefore,
+                experiment.World.Checkers.ReferenceStatePosition > positionBefore,
                 $"seed {seed}: nothing happens any more; {string.Join(", ", faults)}"
             );
         }
@@ -102,7 +105,7 @@ public sealed class LabExperimentTests
         var experiment = new LabExperiment(1, MemberCount);
         Assert.Contains(
             "There are: kill-1, ",
-            Assert.Throws<FormatException>(() => experiment.Inject(spec)).Message,
+            Assert.Throws<FormatException>(() => experiment.InjectFault(spec)).Message,
             StringComparison.Ordinal
         );
         Assert.Throws<FormatException>(() => new LabExperiment(1, MemberCount, new ManualFault(default, spec)));
@@ -117,13 +120,13 @@ public sealed class LabExperimentTests
     /// <summary>Everything is mended, and all members run.</summary>
     private static void HealAllFaults(LabExperiment experiment)
     {
-        experiment.Inject("calm");
-        experiment.Inject("heal");
+        experiment.InjectFault("calm");
+        experiment.InjectFault("heal");
         foreach (var host in experiment.World.Hosts)
         {
-            experiment.Inject($"repair-{host.Id}");
-            experiment.Inject($"thaw-{host.Id}");
-            experiment.Inject($"start-{host.Id}");
+            experiment.InjectFault($"repair-{host.MemberId}");
+            experiment.InjectFault($"thaw-{host.MemberId}");
+            experiment.InjectFault($"start-{host.MemberId}");
         }
     }
 
@@ -140,9 +143,9 @@ public sealed class LabExperimentTests
 
     private static void RunInSteps(LabExperiment experiment, long untilMs, int stepMs)
     {
-        while (experiment.World.Events.Now < FromMilliseconds(untilMs))
+        while (experiment.World.EventQueue.Now < FromMilliseconds(untilMs))
         {
-            var next = experiment.World.Events.Now + TimeSpan.FromMilliseconds(stepMs);
+            var next = experiment.World.EventQueue.Now + TimeSpan.FromMilliseconds(stepMs);
             experiment.RunUntil(next < FromMilliseconds(untilMs) ? next : FromMilliseconds(untilMs));
         }
     }

@@ -71,7 +71,7 @@ public sealed class TourTests
             if (attempt.Command is NextIdsCommand { Name: "orders", IdempotencyKey: "5-4" })
             {
                 responses.Add(
-                    $"{attempt.Target.Id}: {(outcome == AttemptOutcome.Completed ? $"{result.FirstValue}, again: {result.IsReplayed}" : outcome)}"
+                    $"{attempt.TargetHost.MemberId}: {(outcome == AttemptOutcome.Completed ? $"{result.FirstValue}, again: {result.IsReplayed}" : outcome)}"
                 );
             }
         };

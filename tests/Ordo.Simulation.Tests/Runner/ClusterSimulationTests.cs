@@ -9,7 +9,7 @@ public sealed class ClusterSimulationTests
 
     [Fact]
     public void The_first_seeds_violate_no_invariant() =>
-        RunSeeds(firstSeed: 1, count: TestRun.ChooseRounds(defaultTier: 20, higherTiers: 60));
+        RunSeeds(firstSeed: 1, count: TestRun.ChooseRoundCountByTier(defaultTier: 20, higherTiers: 60));
 
     [Fact]
     [Tier(TestTier.All)]

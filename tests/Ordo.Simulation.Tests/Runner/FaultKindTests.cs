@@ -39,7 +39,7 @@ public sealed class FaultKindTests
     {
         var names = FaultKind.All.Select(kind => kind.Name).ToList();
         Assert.Equal(names.Distinct(), names);
-        Assert.All(FaultTheme.Names.SelectMany(theme => FaultTheme.FromName(theme).Kinds), kind =>
+        Assert.All(FaultTheme.AllThemeNames.SelectMany(theme => FaultTheme.FromName(theme).FaultKindNames), kind =>
             Assert.Contains(kind, names)
         );
     }

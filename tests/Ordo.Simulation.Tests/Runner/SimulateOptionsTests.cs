@@ -32,7 +32,7 @@ public sealed class SimulateOptionsTests
                 FirstSeed = 7,
                 MaxSeeds = 1,
                 WritesTrace = true,
-                Theme = "disks",
+                FaultThemeName = "disks",
             },
             Parse("--seed", "7", "--theme", "disks")
         );

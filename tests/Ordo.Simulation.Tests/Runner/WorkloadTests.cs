@@ -18,10 +18,10 @@ public sealed class WorkloadTests
         {
             var profile = SimulationProfile.CreateRandom(new SeededRandom(seed), "restarts") with
             {
-                HasRandomClients = true,
+                HasRandomCommandClients = true,
             };
             var world = new Simulation.SimulationWorld(seed, profile) { CommandApplied = RecordAppliedKind };
-            var violation = InvariantViolationException.Capture(world.Run);
+            var violation = InvariantViolationException.RunAndCatch(world.Run);
             Assert.True(violation is null, $"seed {seed}: {violation}");
             counters.Add(world.Counters);
         }
@@ -67,9 +67,9 @@ public sealed class WorkloadTests
     [Fact]
     public void The_state_machine_depends_only_on_its_snapshot_and_repeats_no_number_after_restores()
     {
-        foreach (var seed in TestSeed.GetSeeds(1, TestRun.ChooseRounds(defaultTier: 5, higherTiers: 100)))
+        foreach (var seed in TestSeed.GetSeeds(1, TestRun.ChooseRoundCountByTier(defaultTier: 5, higherTiers: 100)))
         {
-            var violation = InvariantViolationException.Capture(() => RunWithoutCluster(seed));
+            var violation = InvariantViolationException.RunAndCatch(() => RunWithoutCluster(seed));
             Assert.True(violation is null, $"seed {seed}: {violation}");
         }
     }
@@ -82,11 +82,13 @@ public sealed class WorkloadTests
         const long topicBytes = 300;
         Command? command = state switch
         {
-            { Level.Current: < FeatureLevel.MaxSupported } => new RaiseFeatureLevelCommand(FeatureLevel.MaxSupported),
-            { Quotas.Current.TopicBytes: > topicBytes } => new SetQuotasCommand(
+            { ClusterFeatureLevel.Current: < FeatureLevel.MaxSupported } => new RaiseFeatureLevelCommand(
+                FeatureLevel.MaxSupported
+            ),
+            { Quotas.CurrentQuotas.MaxTopicBytes: > topicBytes } => new SetQuotasCommand(
                 Quotas.Default with
                 {
-                    TopicBytes = topicBytes,
+                    MaxTopicBytes = topicBytes,
                 }
             ),
             _ => null,
@@ -102,12 +104,17 @@ public sealed class WorkloadTests
         var state = new OrdoState();
         for (var cluster = 0; cluster < 4; cluster++)
         {
-            var snapshots = new SnapshotEquivalenceChecker(new InMemoryBackup(state).Load, random, reloadChance: 0.5);
+            var snapshots = new SnapshotEquivalenceChecker(
+                new InMemoryBackup(state).LoadState,
+                random,
+                reloadChance: 0.5
+            );
             var backupAfter = random.NextBool(0.25) ? CommandsPerCluster : random.NextInRange(1, CommandsPerCluster);
             InMemoryBackup? backup = null;
             for (var number = 1; number <= CommandsPerCluster; number++)
             {
-                var (command, session, principal) = NextSetupRequest(state) ?? generator.Next(snapshots.ReadableState);
+                var (command, session, principal) = NextSetupRequest(state)
+                    ?? generator.NextRequest(snapshots.NeverReloadedState);
                 var origin = new Origin(new MemberId(1), Incarnation: 1, (ulong)number);
                 var timeMs =
                     state.TimeMs + (random.NextBool(0.002) ? SessionTable.IdleTimeoutMs + 1 : random.Next(100));
@@ -126,7 +133,7 @@ public sealed class WorkloadTests
                 backup = number == backupAfter ? new InMemoryBackup(state) : backup;
             }
 
-            state = backup!.Load();
+            state = backup!.LoadState();
             uniquenessChecker.OnRestore(state);
             state.ResetForRestore([], nowMs: 0);
         }

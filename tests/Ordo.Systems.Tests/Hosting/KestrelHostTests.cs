@@ -9,7 +9,7 @@ namespace Ordo.Systems.Tests.Hosting;
 
 public sealed class KestrelHostTests
 {
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
+    private static CancellationToken TestCancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Serves_TCP_and_HTTP_on_separate_ports()
@@ -21,13 +21,16 @@ public sealed class KestrelHostTests
         );
         host.ListenHttp(GetLoopbackEndPoint(port + 1));
         host.MapRoutes(app => app.Run(context => context.Response.WriteAsync("web")));
-        await host.StartAsync(Token);
+        await host.StartAsync(TestCancellation);
 
         using var tcpClient = new TcpClient("127.0.0.1", port);
         using var reader = new StreamReader(tcpClient.GetStream());
-        Assert.Equal("bare", await reader.ReadToEndAsync(Token));
+        Assert.Equal("bare", await reader.ReadToEndAsync(TestCancellation));
         using var httpClient = new HttpClient();
-        Assert.Equal("web", await httpClient.GetStringAsync(new Uri($"http://127.0.0.1:{port + 1}/"), Token));
+        Assert.Equal(
+            "web",
+            await httpClient.GetStringAsync(new Uri($"http://127.0.0.1:{port + 1}/"), TestCancellation)
+        );
     }
 
     [Theory]
@@ -58,15 +61,15 @@ public sealed class KestrelHostTests
         };
         host.ListenHttp(GetLoopbackEndPoint(port));
         host.MapRoutes(app => app.Run(context => context.Response.WriteAsync("served")));
-        await host.StartAsync(Token);
+        await host.StartAsync(TestCancellation);
         using var client = new HttpClient();
         using var request = new HttpRequestMessage(new HttpMethod(method), $"http://127.0.0.1:{port}{path}");
         request.Headers.Add(header, value);
 
-        using var response = await client.SendAsync(request, Token);
+        using var response = await client.SendAsync(request, TestCancellation);
 
         Assert.Equal(status, (int)response.StatusCode);
-        Assert.Equal(status == 200, await response.Content.ReadAsStringAsync(Token) == "served");
+        Assert.Equal(status == 200, await response.Content.ReadAsStringAsync(TestCancellation) == "served");
     }
 
     [Theory]
@@ -80,7 +83,7 @@ public sealed class KestrelHostTests
         };
         host.ListenHttp(GetLoopbackEndPoint(FreePorts.AllocateTcp()));
 
-        var failure = await Assert.ThrowsAsync<CommandLine.CommandException>(() => host.StartAsync(Token));
+        var failure = await Assert.ThrowsAsync<CommandLine.CommandException>(() => host.StartAsync(TestCancellation));
 
         Assert.Contains($"'{entry}' in {variable}", failure.Message, StringComparison.Ordinal);
     }
@@ -94,7 +97,7 @@ public sealed class KestrelHostTests
         await using var host = new KestrelHost();
         host.ListenHttp(GetLoopbackEndPoint(port));
         host.ListenHttp(GetLoopbackEndPoint(port + 1), "the second one");
-        var failure = await Assert.ThrowsAsync<ListenException>(() => host.StartAsync(Token));
+        var failure = await Assert.ThrowsAsync<ListenException>(() => host.StartAsync(TestCancellation));
         Assert.Equal("the second one is taken: stop what listens there, or choose another port.", failure.Message);
         Assert.Null(LocalPorts.GetBindError(GetLoopbackEndPoint(port)));
     }
@@ -106,7 +109,7 @@ public sealed class KestrelHostTests
         host.ListenHttp(new IPEndPoint(IPAddress.Parse("192.0.2.1"), FreePorts.AllocateTcp()));
         Assert.Contains(
             "cannot be listened on",
-            (await Assert.ThrowsAsync<ListenException>(() => host.StartAsync(Token))).Message,
+            (await Assert.ThrowsAsync<ListenException>(() => host.StartAsync(TestCancellation))).Message,
             StringComparison.Ordinal
         );
     }

@@ -80,33 +80,33 @@ public sealed class ClassicCodecTests
         Assert.False(ClassicCodec.TryReadAck(Encoding.ASCII.GetBytes(text), out _));
 
     [Fact]
-    public void Writes_messages_in_the_published_format()
+    public void Writes_messages_in_the_specified_wire_format()
     {
         var buffer = new byte[ClassicCodec.MaxHeaderSize];
         Assert.Equal(
             "s | 0 | a.txt | 5000",
-            Decode(
+            DecodeUtf8(
                 buffer,
                 ClassicCodec.WriteStart(buffer, new ClassicStartMessage(0, "a.txt", 5000, SupportsFastMode: false))
             )
         );
         Assert.Equal(
             "s | 0 | a.txt | 05000",
-            Decode(
+            DecodeUtf8(
                 buffer,
                 ClassicCodec.WriteStart(buffer, new ClassicStartMessage(0, "a.txt", 5000, SupportsFastMode: true))
             )
         );
-        Assert.Equal("d | 3 | ", Decode(buffer, ClassicCodec.WriteDataHeader(buffer, 3)));
+        Assert.Equal("d | 3 | ", DecodeUtf8(buffer, ClassicCodec.WriteDataHeader(buffer, 3)));
         Assert.Equal(
             "a | 1 | 1024",
-            Decode(buffer, ClassicCodec.WriteStartAck(buffer, 1, 1024, supportsFastMode: false))
+            DecodeUtf8(buffer, ClassicCodec.WriteStartAck(buffer, 1, 1024, supportsFastMode: false))
         );
         Assert.Equal(
             "a | 1 | 01024",
-            Decode(buffer, ClassicCodec.WriteStartAck(buffer, 1, 1024, supportsFastMode: true))
+            DecodeUtf8(buffer, ClassicCodec.WriteStartAck(buffer, 1, 1024, supportsFastMode: true))
         );
-        Assert.Equal("a | 4", Decode(buffer, ClassicCodec.WriteDataAck(buffer, 4)));
+        Assert.Equal("a | 4", DecodeUtf8(buffer, ClassicCodec.WriteDataAck(buffer, 4)));
     }
 
     [Fact]
@@ -118,9 +118,9 @@ public sealed class ClassicCodecTests
             ClassicCodec.WriteStart(
                 buffer,
                 new ClassicStartMessage(
-                    ClassicCodec.MaxNumber,
+                    ClassicCodec.MaxNumericFieldValue,
                     new string('x', 255),
-                    ClassicCodec.MaxNumber,
+                    ClassicCodec.MaxNumericFieldValue,
                     SupportsFastMode: true
                 )
             )
@@ -129,7 +129,7 @@ public sealed class ClassicCodecTests
             0,
             ClassicCodec.WriteStartAck(
                 buffer.AsSpan(0, ClassicCodec.MaxAckSize),
-                ClassicCodec.MaxNumber + 1,
+                ClassicCodec.MaxNumericFieldValue + 1,
                 int.MaxValue,
                 supportsFastMode: true
             )
@@ -158,9 +158,9 @@ public sealed class ClassicCodecTests
                     )
             );
             var start = new ClassicStartMessage(
-                random.NextInRange(0, ClassicCodec.MaxNumber),
+                random.NextInRange(0, ClassicCodec.MaxNumericFieldValue),
                 name,
-                random.NextInRange(0, ClassicCodec.MaxNumber),
+                random.NextInRange(0, ClassicCodec.MaxNumericFieldValue),
                 random.NextBool(0.5)
             );
             var size = ClassicCodec.WriteStart(buffer, start);
@@ -169,5 +169,5 @@ public sealed class ClassicCodecTests
         }
     }
 
-    private static string Decode(byte[] bytes, int size) => Encoding.UTF8.GetString(bytes, 0, size);
+    private static string DecodeUtf8(byte[] bytes, int size) => Encoding.UTF8.GetString(bytes, 0, size);
 }

@@ -8,9 +8,9 @@ namespace Ordo.Transfer.Tests.Classic;
 /// <summary>Any datagrams at all, from anybody, with any time between.</summary>
 public sealed class ClassicFuzzTests
 {
-    private const int Steps = 50_000;
+    private const int IterationCount = 50_000;
 
-    private static readonly string[] Fragments =
+    private static readonly string[] MessageFragments =
     [
         "s",
         "d",
@@ -45,14 +45,14 @@ public sealed class ClassicFuzzTests
             }
         );
         var byteBalance = new Dictionary<Peer, long>();
-        for (var i = 0; i < Steps; i++)
+        for (var i = 0; i < IterationCount; i++)
         {
             var from = new Peer(1, (ushort)random.Next(20));
             var datagram = CreateRandomDatagram(random);
             byteBalance[from] = byteBalance.GetValueOrDefault(from) + datagram.Length + 1;
             harness.AutoCompleteStores = random.NextBool(0.7);
             harness.HasWriteCapacity = random.NextBool(0.9);
-            harness.Receive(from, datagram);
+            harness.DeliverDatagram(from, datagram);
             if (random.NextBool(0.02))
             {
                 harness.AdvanceTime(random.NextInRange(TimeSpan.Zero, TimeSpan.FromSeconds(1)));
@@ -64,18 +64,19 @@ public sealed class ClassicFuzzTests
                 Assert.True(byteBalance[response.To] >= 0, $"{response.To} got more than it sent");
             }
 
-            Assert.True(harness.Machine.SessionCount <= 8, $"{harness.Machine.SessionCount} sessions");
+            Assert.True(harness.Receiver.SessionCount <= 8, $"{harness.Receiver.SessionCount} sessions");
             Assert.True(
-                harness.Machine.ScheduledCount <= harness.Machine.SessionCount,
-                $"{harness.Machine.ScheduledCount} deadlines"
+                harness.Receiver.ScheduledDeadlineCount <= harness.Receiver.SessionCount,
+                $"{harness.Receiver.ScheduledDeadlineCount} deadlines"
             );
         }
 
         harness.CompletePendingStores();
         harness.AdvanceTime(TimeSpan.FromSeconds(4));
         Assert.True(
-            (harness.Machine.SessionCount, harness.Machine.ScheduledCount, harness.OpenFileCount) == (0, 0, 0),
-            $"{harness.Machine.SessionCount} sessions, {harness.OpenFileCount} files"
+            (harness.Receiver.SessionCount, harness.Receiver.ScheduledDeadlineCount, harness.OpenFileCount)
+                == (0, 0, 0),
+            $"{harness.Receiver.SessionCount} sessions, {harness.OpenFileCount} files"
         );
         Assert.NotEmpty(harness.StoredFiles);
     }
@@ -90,7 +91,7 @@ public sealed class ClassicFuzzTests
         {
             var sender = new ClassicSender(server, "a", random.Next(3000), supportsFastMode: random.NextBool(0.5));
             var now = new Instant(0);
-            var action = sender.Begin(now);
+            var action = sender.SendStartMessage(now);
             for (
                 var i = 0;
                 i < 100
@@ -101,7 +102,7 @@ public sealed class ClassicFuzzTests
                 action =
                     action == ClassicSenderAction.ReadFile
                         ? sender.OnPayloadFilled(now)
-                        : sender.Receive(
+                        : sender.HandleDatagram(
                             server,
                             random.NextBool(0.5) ? CreateValidAck(sender, random) : CreateRandomDatagram(random)
                         );
@@ -136,12 +137,14 @@ public sealed class ClassicFuzzTests
             case 0:
                 return Encoding.UTF8.GetBytes(
                     string.Concat(
-                        Enumerable.Range(0, random.Next(8)).Select(_ => Fragments[random.Next(Fragments.Length)])
+                        Enumerable
+                            .Range(0, random.Next(8))
+                            .Select(_ => MessageFragments[random.Next(MessageFragments.Length)])
                     )
                 );
             case 1:
                 return Encoding.UTF8.GetBytes(
-                    $"{"sd"[random.Next(2)]} | {random.Next(4)} | {Fragments[random.Next(Fragments.Length)]} | {random.Next(4)}"
+                    $"{"sd"[random.Next(2)]} | {random.Next(4)} | {MessageFragments[random.Next(MessageFragments.Length)]} | {random.Next(4)}"
                 );
             case 2:
                 return Encoding.UTF8.GetBytes($"{"da"[random.Next(2)]} | {random.Next(5)} | {random.Next(2000)}");

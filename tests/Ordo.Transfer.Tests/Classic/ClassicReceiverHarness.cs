@@ -12,9 +12,9 @@ internal sealed class ClassicReceiverHarness : IClassicReceiverEffects
     private readonly Queue<long> _pendingStores = new();
 
     public ClassicReceiverHarness(ClassicReceiverOptions? options = null) =>
-        Machine = new ClassicReceiver(options ?? new ClassicReceiverOptions(), this);
+        Receiver = new ClassicReceiver(options ?? new ClassicReceiverOptions(), this);
 
-    public ClassicReceiver Machine { get; }
+    public ClassicReceiver Receiver { get; }
 
     public Instant Now { get; private set; } = new(1_000_000);
 
@@ -41,14 +41,14 @@ internal sealed class ClassicReceiverHarness : IClassicReceiverEffects
     /// <summary>Whether the disk has room for more bytes in its queue.</summary>
     public bool HasWriteCapacity { get; set; } = true;
 
-    public Func<ClassicStartMessage, bool> AcceptsFile { get; set; } = _ => true;
+    public Func<ClassicStartMessage, bool> ShouldAcceptFile { get; set; } = _ => true;
 
     /// <summary>Hands a message to the machine.</summary>
-    public void Receive(Peer from, string message) => Receive(from, Encoding.UTF8.GetBytes(message));
+    public void DeliverDatagram(Peer from, string message) => DeliverDatagram(from, Encoding.UTF8.GetBytes(message));
 
-    public void Receive(Peer from, ReadOnlySpan<byte> datagram)
+    public void DeliverDatagram(Peer from, ReadOnlySpan<byte> datagram)
     {
-        Machine.Receive(Now, from, datagram);
+        Receiver.HandleDatagram(Now, from, datagram);
         if (AutoCompleteStores)
         {
             CompletePendingStores();
@@ -60,14 +60,14 @@ internal sealed class ClassicReceiverHarness : IClassicReceiverEffects
 
     public void AdvanceTimeTo(Instant end)
     {
-        while (Machine.Deadline <= end)
+        while (Receiver.Deadline <= end)
         {
-            Now = Instant.Max(Now, Machine.Deadline);
-            Machine.Tick(Now);
+            Now = Instant.Max(Now, Receiver.Deadline);
+            Receiver.Tick(Now);
         }
 
         Now = end;
-        Machine.Tick(Now);
+        Receiver.Tick(Now);
     }
 
     /// <summary>The disk has finished what it was to finish.</summary>
@@ -80,7 +80,7 @@ internal sealed class ClassicReceiverHarness : IClassicReceiverEffects
                 StoredFiles.Add((file.Name, file.Bytes.ToArray()));
             }
 
-            Machine.OnStored(Now, sessionId);
+            Receiver.OnFileStored(Now, sessionId);
         }
     }
 
@@ -90,7 +90,7 @@ internal sealed class ClassicReceiverHarness : IClassicReceiverEffects
         foreach (var sessionId in _openFiles.Keys.ToList())
         {
             _openFiles.Remove(sessionId);
-            Machine.OnStoreFailed(sessionId);
+            Receiver.OnStoreFailed(sessionId);
         }
     }
 
@@ -102,12 +102,12 @@ internal sealed class ClassicReceiverHarness : IClassicReceiverEffects
         return responses;
     }
 
-    void IClassicReceiverEffects.Send(Peer to, ReadOnlySpan<byte> datagram) =>
+    void IClassicReceiverEffects.SendDatagram(Peer to, ReadOnlySpan<byte> datagram) =>
         SentDatagrams.Enqueue((to, datagram.ToArray()));
 
     bool IClassicReceiverEffects.TryBeginFile(long sessionId, Peer from, ClassicStartMessage start)
     {
-        if (!AcceptsFile(start))
+        if (!ShouldAcceptFile(start))
         {
             return false;
         }
@@ -116,7 +116,7 @@ internal sealed class ClassicReceiverHarness : IClassicReceiverEffects
         return true;
     }
 
-    bool IClassicReceiverEffects.TryWrite(long sessionId, ReadOnlySpan<byte> bytes)
+    bool IClassicReceiverEffects.TryWriteFileData(long sessionId, ReadOnlySpan<byte> bytes)
     {
         if (!HasWriteCapacity)
         {

@@ -15,8 +15,8 @@ public sealed class ClassicReceiverTests
     public void Acknowledges_each_data_message()
     {
         StartSession(ClientA, "s | 0 | a | 5");
-        Receive(ClientA, "d | 1 | ab |", "a | 2");
-        Receive(ClientA, "d | 2 | d", "a | 3");
+        DeliverAndAssertResponses(ClientA, "d | 1 | ab |", "a | 2");
+        DeliverAndAssertResponses(ClientA, "d | 2 | d", "a | 3");
         AssertStored("a", "ab |d");
         Assert.Equal(
             [ClassicSessionEvent.Started, ClassicSessionEvent.Progress, ClassicSessionEvent.Progress],
@@ -27,9 +27,9 @@ public sealed class ClassicReceiverTests
     [Fact]
     public void Sequence_numbers_continue_from_the_start_message()
     {
-        Receive(ClientA, "s | 41 | a | 2", "a | 42 | 1024");
-        Receive(ClientA, "d | 42 | x", "a | 43");
-        Receive(ClientA, "d | 43 | y", "a | 44");
+        DeliverAndAssertResponses(ClientA, "s | 41 | a | 2", "a | 42 | 1024");
+        DeliverAndAssertResponses(ClientA, "d | 42 | x", "a | 43");
+        DeliverAndAssertResponses(ClientA, "d | 43 | y", "a | 44");
         AssertStored("a", "xy");
     }
 
@@ -37,11 +37,11 @@ public sealed class ClassicReceiverTests
     public void Acknowledges_an_empty_file_only_after_it_is_stored()
     {
         _harness.AutoCompleteStores = false;
-        Receive(ClientA, "s | 0 | a | 0");
-        Receive(ClientA, "s | 0 | a | 0");
+        DeliverAndAssertResponses(ClientA, "s | 0 | a | 0");
+        DeliverAndAssertResponses(ClientA, "s | 0 | a | 0");
         _harness.CompletePendingStores();
         Assert.Equal(["a | 1 | 1024"], _harness.DrainResponses());
-        Receive(ClientA, "s | 0 | a | 0", "a | 1 | 1024");
+        DeliverAndAssertResponses(ClientA, "s | 0 | a | 0", "a | 1 | 1024");
         AssertStored("a", "");
     }
 
@@ -50,9 +50,9 @@ public sealed class ClassicReceiverTests
     {
         _harness.AutoCompleteStores = false;
         StartSession(ClientA, "s | 0 | a | 2");
-        Receive(ClientA, "d | 1 | x", "a | 2");
-        Receive(ClientA, "d | 2 | y");
-        Receive(ClientA, "d | 2 | y");
+        DeliverAndAssertResponses(ClientA, "d | 1 | x", "a | 2");
+        DeliverAndAssertResponses(ClientA, "d | 2 | y");
+        DeliverAndAssertResponses(ClientA, "d | 2 | y");
         _harness.AdvanceTime(TimeSpan.FromSeconds(10));
         Assert.Empty(_harness.DrainResponses());
         _harness.CompletePendingStores();
@@ -64,11 +64,11 @@ public sealed class ClassicReceiverTests
     public void Disk_failure_ends_only_the_affected_session()
     {
         StartSession(ClientA, "s | 0 | a | 2");
-        Receive(ClientA, "d | 1 | x", "a | 2");
+        DeliverAndAssertResponses(ClientA, "d | 1 | x", "a | 2");
         _harness.FailOpenFiles();
         StartSession(ClientB, "s | 0 | b | 1");
-        Receive(ClientA, "d | 2 | y");
-        Receive(ClientB, "d | 1 | z", "a | 2");
+        DeliverAndAssertResponses(ClientA, "d | 2 | y");
+        DeliverAndAssertResponses(ClientB, "d | 1 | z", "a | 2");
         AssertStored("b", "z");
         Assert.Equal(1, _harness.UnknownPeerCount);
     }
@@ -78,9 +78,9 @@ public sealed class ClassicReceiverTests
     {
         StartSession(ClientA, "s | 0 | a | 2");
         _harness.HasWriteCapacity = false;
-        Receive(ClientA, "d | 1 | xy");
+        DeliverAndAssertResponses(ClientA, "d | 1 | xy");
         _harness.HasWriteCapacity = true;
-        Receive(ClientA, "d | 1 | xy", "a | 2");
+        DeliverAndAssertResponses(ClientA, "d | 1 | xy", "a | 2");
         AssertStored("a", "xy");
     }
 
@@ -88,11 +88,11 @@ public sealed class ClassicReceiverTests
     public void Discards_out_of_order_data_and_acks_the_expected_sequence()
     {
         StartSession(ClientA, "s | 0 | a | 3");
-        Receive(ClientA, "d | 2 | y", "a | 1");
-        Receive(ClientA, "d | 1 | x", "a | 2");
-        Receive(ClientA, "d | 1 | x", "a | 2");
-        Receive(ClientA, "d | 9 | q", "a | 2");
-        Receive(ClientA, "d | 2 | yz", "a | 3");
+        DeliverAndAssertResponses(ClientA, "d | 2 | y", "a | 1");
+        DeliverAndAssertResponses(ClientA, "d | 1 | x", "a | 2");
+        DeliverAndAssertResponses(ClientA, "d | 1 | x", "a | 2");
+        DeliverAndAssertResponses(ClientA, "d | 9 | q", "a | 2");
+        DeliverAndAssertResponses(ClientA, "d | 2 | yz", "a | 3");
         AssertStored("a", "xyz");
         Assert.Single(_harness.Events, ClassicSessionEvent.Duplicate);
     }
@@ -101,7 +101,7 @@ public sealed class ClassicReceiverTests
     public void Never_stores_more_than_the_declared_size()
     {
         StartSession(ClientA, "s | 0 | a | 2");
-        Receive(ClientA, "d | 1 | xyz", "a | 2");
+        DeliverAndAssertResponses(ClientA, "d | 1 | xyz", "a | 2");
         AssertStored("a", "xy");
     }
 
@@ -110,7 +110,7 @@ public sealed class ClassicReceiverTests
     {
         StartSession(ClientA, "s | 0 | a | 2");
         StartSession(ClientA, "s | 0 | a | 2");
-        Receive(ClientA, "d | 1 | xy", "a | 2");
+        DeliverAndAssertResponses(ClientA, "d | 1 | xy", "a | 2");
         AssertStored("a", "xy");
         Assert.Single(_harness.Events, ClassicSessionEvent.Started);
     }
@@ -119,11 +119,11 @@ public sealed class ClassicReceiverTests
     public void Duplicated_start_does_not_abort_a_transfer()
     {
         StartSession(ClientA, "s | 0 | a | 2");
-        Receive(ClientA, "d | 1 | x", "a | 2");
-        Receive(ClientA, "s | 0 | a | 2");
+        DeliverAndAssertResponses(ClientA, "d | 1 | x", "a | 2");
+        DeliverAndAssertResponses(ClientA, "s | 0 | a | 2");
         _harness.AdvanceTime(TimeSpan.FromSeconds(0.3));
-        Receive(ClientA, "s | 0 | a | 2");
-        Receive(ClientA, "d | 2 | y", "a | 3");
+        DeliverAndAssertResponses(ClientA, "s | 0 | a | 2");
+        DeliverAndAssertResponses(ClientA, "d | 2 | y", "a | 3");
         AssertStored("a", "xy");
     }
 
@@ -131,11 +131,11 @@ public sealed class ClassicReceiverTests
     public void Client_restart_on_the_same_port_replaces_its_session()
     {
         StartSession(ClientA, "s | 0 | a | 2");
-        Receive(ClientA, "d | 1 | x", "a | 2");
-        Receive(ClientA, "s | 0 | a | 2");
+        DeliverAndAssertResponses(ClientA, "d | 1 | x", "a | 2");
+        DeliverAndAssertResponses(ClientA, "s | 0 | a | 2");
         _harness.AdvanceTime(TimeSpan.FromSeconds(0.5));
         StartSession(ClientA, "s | 0 | a | 2");
-        Receive(ClientA, "d | 1 | yz", "a | 2");
+        DeliverAndAssertResponses(ClientA, "d | 1 | yz", "a | 2");
         AssertStored("a", "yz");
     }
 
@@ -143,10 +143,10 @@ public sealed class ClassicReceiverTests
     public void Different_start_replaces_the_session_immediately()
     {
         StartSession(ClientA, "s | 0 | a | 2");
-        Receive(ClientA, "d | 1 | x", "a | 2");
+        DeliverAndAssertResponses(ClientA, "d | 1 | x", "a | 2");
         StartSession(ClientA, "s | 0 | b | 1");
-        Assert.Equal(1, _harness.Machine.SessionCount);
-        Receive(ClientA, "d | 1 | y", "a | 2");
+        Assert.Equal(1, _harness.Receiver.SessionCount);
+        DeliverAndAssertResponses(ClientA, "d | 1 | y", "a | 2");
         AssertStored("b", "y");
     }
 
@@ -156,14 +156,14 @@ public sealed class ClassicReceiverTests
         var harness = new ClassicReceiverHarness(
             new ClassicReceiverOptions { MaxSessions = 3, SupportsFastMode = true }
         );
-        harness.Machine.FastSessionCount = 2;
-        harness.Receive(ClientA, "s | 0 | a | 5");
-        harness.Receive(ClientB, "s | 0 | b | 5");
-        harness.Receive(ClientB, "s | 0 | b | 05");
+        harness.Receiver.FastSessionCount = 2;
+        harness.DeliverDatagram(ClientA, "s | 0 | a | 5");
+        harness.DeliverDatagram(ClientB, "s | 0 | b | 5");
+        harness.DeliverDatagram(ClientB, "s | 0 | b | 05");
         Assert.Equal(["a | 1 | 1024", "a | 1 | 01024"], harness.DrainResponses());
         Assert.Equal(
             (1, 1, 1),
-            (harness.Machine.SessionCount, harness.OpenFileCount, harness.SessionLimitRejectionCount)
+            (harness.Receiver.SessionCount, harness.OpenFileCount, harness.SessionLimitRejectionCount)
         );
     }
 
@@ -176,10 +176,10 @@ public sealed class ClassicReceiverTests
             _harness.AdvanceTime(TimeSpan.FromMilliseconds(1));
         }
 
-        Assert.Equal((1, 1), (_harness.Machine.SessionCount, _harness.Machine.ScheduledCount));
+        Assert.Equal((1, 1), (_harness.Receiver.SessionCount, _harness.Receiver.ScheduledDeadlineCount));
         Assert.Equal(
             _harness.Now + (ClassicReceiver.IdleTimeout - TimeSpan.FromMilliseconds(1)),
-            _harness.Machine.Deadline
+            _harness.Receiver.Deadline
         );
     }
 
@@ -188,25 +188,25 @@ public sealed class ClassicReceiverTests
     {
         _harness.AutoCompleteStores = false;
         StartSession(ClientA, "s | 0 | a | 1");
-        Receive(ClientA, "d | 1 | x");
-        Assert.Equal(0, _harness.Machine.ScheduledCount);
+        DeliverAndAssertResponses(ClientA, "d | 1 | x");
+        Assert.Equal(0, _harness.Receiver.ScheduledDeadlineCount);
         _harness.AdvanceTime(ClassicReceiver.IdleTimeout * 2);
         _harness.CompletePendingStores();
-        Assert.Equal((1, 1), (_harness.Machine.SessionCount, _harness.Machine.ScheduledCount));
+        Assert.Equal((1, 1), (_harness.Receiver.SessionCount, _harness.Receiver.ScheduledDeadlineCount));
         _harness.AdvanceTime(ClassicReceiver.LingerTime);
-        Assert.Equal((0, 0), (_harness.Machine.SessionCount, _harness.Machine.ScheduledCount));
+        Assert.Equal((0, 0), (_harness.Receiver.SessionCount, _harness.Receiver.ScheduledDeadlineCount));
     }
 
     [Fact]
     public void New_session_still_acks_the_last_message_of_the_previous_one()
     {
         StartSession(ClientA, "s | 0 | a | 2");
-        Receive(ClientA, "d | 1 | x", "a | 2");
-        Receive(ClientA, "d | 2 | y", "a | 3");
+        DeliverAndAssertResponses(ClientA, "d | 1 | x", "a | 2");
+        DeliverAndAssertResponses(ClientA, "d | 2 | y", "a | 3");
         StartSession(ClientA, "s | 0 | a | 2");
-        Receive(ClientA, "d | 2 | y", "a | 3");
-        Receive(ClientA, "d | 1 | x", "a | 2");
-        Receive(ClientA, "d | 2 | z", "a | 3");
+        DeliverAndAssertResponses(ClientA, "d | 2 | y", "a | 3");
+        DeliverAndAssertResponses(ClientA, "d | 1 | x", "a | 2");
+        DeliverAndAssertResponses(ClientA, "d | 2 | z", "a | 3");
         Assert.Equal(
             ["xy", "xz"],
             _harness.StoredFiles.Select(file => System.Text.Encoding.ASCII.GetString(file.Bytes))
@@ -218,7 +218,7 @@ public sealed class ClassicReceiverTests
     {
         _harness.AutoCompleteStores = false;
         StartSession(ClientA, "s | 0 | a | 1");
-        Receive(ClientA, "d | 1 | x");
+        DeliverAndAssertResponses(ClientA, "d | 1 | x");
         StartSession(ClientA, "s | 0 | b | 2");
         _harness.CompletePendingStores();
         Assert.Empty(_harness.DrainResponses());
@@ -229,12 +229,12 @@ public sealed class ClassicReceiverTests
     public void Acknowledges_a_duplicate_last_message_for_one_second()
     {
         StartSession(ClientA, "s | 0 | a | 1");
-        Receive(ClientA, "d | 1 | x", "a | 2");
+        DeliverAndAssertResponses(ClientA, "d | 1 | x", "a | 2");
         _harness.AdvanceTime(TimeSpan.FromSeconds(0.999));
-        Receive(ClientA, "d | 1 | x", "a | 2");
+        DeliverAndAssertResponses(ClientA, "d | 1 | x", "a | 2");
         _harness.AdvanceTime(TimeSpan.FromSeconds(0.001));
-        Receive(ClientA, "d | 1 | x");
-        Assert.Equal((1, 0), (_harness.UnknownPeerCount, _harness.Machine.SessionCount));
+        DeliverAndAssertResponses(ClientA, "d | 1 | x");
+        Assert.Equal((1, 0), (_harness.UnknownPeerCount, _harness.Receiver.SessionCount));
     }
 
     [Fact]
@@ -242,19 +242,19 @@ public sealed class ClassicReceiverTests
     {
         StartSession(ClientA, "s | 0 | a | 2");
         _harness.AdvanceTime(TimeSpan.FromSeconds(2));
-        Receive(ClientA, "d | 1 | x", "a | 2");
+        DeliverAndAssertResponses(ClientA, "d | 1 | x", "a | 2");
         StartSession(ClientB, "s | 0 | b | 1000");
         for (var sequence = 1; sequence < 30; sequence++)
         {
             _harness.AdvanceTime(TimeSpan.FromSeconds(0.1));
-            Receive(ClientB, $"d | {sequence} | x", $"a | {sequence + 1}");
+            DeliverAndAssertResponses(ClientB, $"d | {sequence} | x", $"a | {sequence + 1}");
         }
 
         Assert.DoesNotContain(ClassicSessionEvent.TimedOut, _harness.Events);
         _harness.AdvanceTime(TimeSpan.FromSeconds(0.1));
         Assert.Single(_harness.Events, ClassicSessionEvent.TimedOut);
-        Assert.Equal((1, 1), (_harness.Machine.SessionCount, _harness.OpenFileCount));
-        Receive(ClientA, "d | 2 | y");
+        Assert.Equal((1, 1), (_harness.Receiver.SessionCount, _harness.OpenFileCount));
+        DeliverAndAssertResponses(ClientA, "d | 2 | y");
         Assert.Empty(_harness.StoredFiles);
     }
 
@@ -262,37 +262,37 @@ public sealed class ClassicReceiverTests
     public void Ignores_a_datagram_larger_than_the_buffer()
     {
         var harness = new ClassicReceiverHarness(new ClassicReceiverOptions { BufferSize = 16 });
-        harness.Receive(ClientA, "s | 0 | a | 9");
-        harness.Receive(ClientA, "d | 1 | 123456789");
+        harness.DeliverDatagram(ClientA, "s | 0 | a | 9");
+        harness.DeliverDatagram(ClientA, "d | 1 | 123456789");
         Assert.Equal(["a | 1 | 16"], harness.DrainResponses());
-        harness.Receive(ClientA, "d | 1 | 12345678");
+        harness.DeliverDatagram(ClientA, "d | 1 | 12345678");
         Assert.Equal(["a | 2"], harness.DrainResponses());
     }
 
     [Fact]
     public void Rejected_start_gets_no_response()
     {
-        _harness.AcceptsFile = start => start.Name != "..";
-        Receive(ClientA, "s | 0 | .. | 9");
-        Receive(ClientA, "d | 1 | x");
-        Assert.Equal((0, 1), (_harness.Machine.SessionCount, _harness.UnknownPeerCount));
+        _harness.ShouldAcceptFile = start => start.Name != "..";
+        DeliverAndAssertResponses(ClientA, "s | 0 | .. | 9");
+        DeliverAndAssertResponses(ClientA, "d | 1 | x");
+        Assert.Equal((0, 1), (_harness.Receiver.SessionCount, _harness.UnknownPeerCount));
     }
 
     [Fact]
     public void Session_limit_evicts_only_old_half_open_sessions()
     {
         var harness = new ClassicReceiverHarness(new ClassicReceiverOptions { MaxSessions = 2 });
-        harness.Receive(ClientA, "s | 0 | a | 2");
-        harness.Receive(ClientB, "s | 0 | b | 2");
-        harness.Receive(ClientB, "d | 1 | x");
-        harness.Receive(ClientA with { Port = 1 }, "s | 0 | c | 2");
+        harness.DeliverDatagram(ClientA, "s | 0 | a | 2");
+        harness.DeliverDatagram(ClientB, "s | 0 | b | 2");
+        harness.DeliverDatagram(ClientB, "d | 1 | x");
+        harness.DeliverDatagram(ClientA with { Port = 1 }, "s | 0 | c | 2");
         Assert.Equal(["a | 1 | 1024", "a | 1 | 1024", "a | 2"], harness.DrainResponses());
         harness.AdvanceTime(ClassicReceiver.HalfOpenEvictionAge);
-        harness.Receive(ClientA with { Port = 1 }, "s | 0 | c | 2");
-        harness.Receive(ClientA, "d | 1 | x");
-        harness.Receive(ClientB, "d | 2 | x");
+        harness.DeliverDatagram(ClientA with { Port = 1 }, "s | 0 | c | 2");
+        harness.DeliverDatagram(ClientA, "d | 1 | x");
+        harness.DeliverDatagram(ClientB, "d | 2 | x");
         Assert.Equal(["a | 1 | 1024", "a | 3"], harness.DrainResponses());
-        Assert.Equal(2, harness.Machine.SessionCount);
+        Assert.Equal(2, harness.Receiver.SessionCount);
     }
 
     [Theory]
@@ -307,28 +307,28 @@ public sealed class ClassicReceiverTests
     )
     {
         var harness = new ClassicReceiverHarness(new ClassicReceiverOptions { SupportsFastMode = supportsFastMode });
-        harness.Receive(ClientA, start);
+        harness.DeliverDatagram(ClientA, start);
         Assert.Equal([expectedAck], harness.DrainResponses());
         Assert.Empty(harness.StoredFiles);
-        harness.Machine.HandOffToFastMode(ClientA);
-        Assert.Equal((0, 0), (harness.Machine.SessionCount, harness.OpenFileCount));
+        harness.Receiver.HandOffToFastMode(ClientA);
+        Assert.Equal((0, 0), (harness.Receiver.SessionCount, harness.OpenFileCount));
     }
 
     [Fact]
     public void Accidental_leading_zero_in_the_size_still_allows_a_classic_transfer()
     {
         var harness = new ClassicReceiverHarness(new ClassicReceiverOptions { SupportsFastMode = true });
-        harness.Receive(ClientA, "s | 0 | a | 02");
-        harness.Receive(ClientA, "d | 1 | xy");
+        harness.DeliverDatagram(ClientA, "s | 0 | a | 02");
+        harness.DeliverDatagram(ClientA, "d | 1 | xy");
         Assert.Equal(["a | 1 | 01024", "a | 2"], harness.DrainResponses());
         Assert.Single(harness.StoredFiles);
     }
 
-    private void StartSession(Peer from, string start) => Receive(from, start, "a | 1 | 1024");
+    private void StartSession(Peer from, string start) => DeliverAndAssertResponses(from, start, "a | 1 | 1024");
 
-    private void Receive(Peer from, string message, params string[] expectedResponses)
+    private void DeliverAndAssertResponses(Peer from, string message, params string[] expectedResponses)
     {
-        _harness.Receive(from, message);
+        _harness.DeliverDatagram(from, message);
         Assert.Equal(expectedResponses, _harness.DrainResponses());
     }
 

@@ -15,13 +15,13 @@ public sealed class ClassicSenderTests
     public void Splits_a_file_by_the_server_buffer_size()
     {
         var sender = new ClassicSender(Server, "a.txt", 10, supportsFastMode: false);
-        Assert.Equal(ClassicSenderAction.Send, sender.Begin(StartTime));
+        Assert.Equal(ClassicSenderAction.Send, sender.SendStartMessage(StartTime));
         Assert.Equal("s | 0 | a.txt | 10", GetPendingMessage(sender));
-        Assert.Equal(ClassicSenderAction.ReadFile, sender.Receive(Server, "a | 1 | 16"u8));
+        Assert.Equal(ClassicSenderAction.ReadFile, sender.HandleDatagram(Server, "a | 1 | 16"u8));
         Assert.Equal("d | 1 | 01234567", FillPayload(sender));
-        Assert.Equal(ClassicSenderAction.ReadFile, sender.Receive(Server, "a | 2"u8));
+        Assert.Equal(ClassicSenderAction.ReadFile, sender.HandleDatagram(Server, "a | 2"u8));
         Assert.Equal("d | 2 | 89", FillPayload(sender));
-        Assert.Equal(ClassicSenderAction.Done, sender.Receive(Server, "a | 3"u8));
+        Assert.Equal(ClassicSenderAction.Done, sender.HandleDatagram(Server, "a | 3"u8));
         Assert.Equal(10, sender.AckedBytes);
     }
 
@@ -29,15 +29,15 @@ public sealed class ClassicSenderTests
     public void Empty_file_needs_only_the_start_message()
     {
         var sender = new ClassicSender(Server, "a", 0, supportsFastMode: false);
-        sender.Begin(StartTime);
-        Assert.Equal(ClassicSenderAction.Done, sender.Receive(Server, "a | 1 | 1024"u8));
+        sender.SendStartMessage(StartTime);
+        Assert.Equal(ClassicSenderAction.Done, sender.HandleDatagram(Server, "a | 1 | 1024"u8));
     }
 
     [Fact]
     public void Times_out_after_five_transmissions_half_a_second_apart()
     {
         var sender = new ClassicSender(Server, "a", 1, supportsFastMode: false);
-        Assert.Equal(ClassicSenderAction.Send, sender.Begin(StartTime));
+        Assert.Equal(ClassicSenderAction.Send, sender.SendStartMessage(StartTime));
         for (var i = 1; i < 5; i++)
         {
             Assert.Equal(StartTime + TimeSpan.FromSeconds(0.5 * i), sender.Deadline);
@@ -58,7 +58,7 @@ public sealed class ClassicSenderTests
             Assert.Equal(ClassicSenderAction.Send, sender.Tick(sender.Deadline));
         }
 
-        Assert.Equal(ClassicSenderAction.ReadFile, sender.Receive(Server, "a | 2"u8));
+        Assert.Equal(ClassicSenderAction.ReadFile, sender.HandleDatagram(Server, "a | 2"u8));
         sender.OnPayloadFilled(StartTime);
         for (var i = 0; i < 4; i++)
         {
@@ -80,7 +80,7 @@ public sealed class ClassicSenderTests
     {
         var sender = CreateStartedSender(2000);
         var deadline = sender.Deadline;
-        Assert.Equal(ClassicSenderAction.Wait, sender.Receive(Server, Encoding.ASCII.GetBytes(text)));
+        Assert.Equal(ClassicSenderAction.Wait, sender.HandleDatagram(Server, Encoding.ASCII.GetBytes(text)));
         Assert.Equal((deadline, 0), (sender.Deadline, sender.AckedBytes));
     }
 
@@ -88,32 +88,32 @@ public sealed class ClassicSenderTests
     public void Ignores_acks_from_other_peers()
     {
         var sender = CreateStartedSender(2000);
-        Assert.Equal(ClassicSenderAction.Wait, sender.Receive(Server with { Port = 7601 }, "a | 2"u8));
-        Assert.Equal(ClassicSenderAction.Wait, sender.Receive(Server with { Address = 3 }, "a | 2"u8));
+        Assert.Equal(ClassicSenderAction.Wait, sender.HandleDatagram(Server with { Port = 7601 }, "a | 2"u8));
+        Assert.Equal(ClassicSenderAction.Wait, sender.HandleDatagram(Server with { Address = 3 }, "a | 2"u8));
     }
 
     [Fact]
     public void Ignores_a_start_ack_without_a_buffer_size()
     {
         var sender = new ClassicSender(Server, "a", 1, supportsFastMode: false);
-        sender.Begin(StartTime);
-        Assert.Equal(ClassicSenderAction.Wait, sender.Receive(Server, "a | 1"u8));
+        sender.SendStartMessage(StartTime);
+        Assert.Equal(ClassicSenderAction.Wait, sender.HandleDatagram(Server, "a | 1"u8));
     }
 
     [Fact]
     public void Fails_if_the_server_buffer_cannot_hold_any_payload()
     {
         var sender = new ClassicSender(Server, "a", 1, supportsFastMode: false);
-        sender.Begin(StartTime);
-        Assert.Equal(ClassicSenderAction.BufferTooSmall, sender.Receive(Server, "a | 1 | 8"u8));
+        sender.SendStartMessage(StartTime);
+        Assert.Equal(ClassicSenderAction.BufferTooSmall, sender.HandleDatagram(Server, "a | 1 | 8"u8));
     }
 
     [Fact]
     public void Caps_the_buffer_size_at_the_udp_maximum()
     {
         var sender = new ClassicSender(Server, "a", 1_000_000, supportsFastMode: false);
-        sender.Begin(StartTime);
-        Assert.Equal(ClassicSenderAction.ReadFile, sender.Receive(Server, "a | 1 | 1000000000000"u8));
+        sender.SendStartMessage(StartTime);
+        Assert.Equal(ClassicSenderAction.ReadFile, sender.HandleDatagram(Server, "a | 1 | 1000000000000"u8));
         Assert.Equal(65_507, sender.PendingDatagram.Length);
     }
 
@@ -128,16 +128,16 @@ public sealed class ClassicSenderTests
     )
     {
         var sender = new ClassicSender(Server, "a", 5000, supportsFastMode);
-        sender.Begin(StartTime);
+        sender.SendStartMessage(StartTime);
         Assert.Equal(supportsFastMode ? "s | 0 | a | 05000" : "s | 0 | a | 5000", GetPendingMessage(sender));
-        Assert.Equal((ClassicSenderAction)expectedAction, sender.Receive(Server, Encoding.ASCII.GetBytes(ack)));
+        Assert.Equal((ClassicSenderAction)expectedAction, sender.HandleDatagram(Server, Encoding.ASCII.GetBytes(ack)));
     }
 
     private static ClassicSender CreateStartedSender(int size)
     {
         var sender = new ClassicSender(Server, "a", size, supportsFastMode: false);
-        sender.Begin(StartTime);
-        sender.Receive(Server, "a | 1 | 1024"u8);
+        sender.SendStartMessage(StartTime);
+        sender.HandleDatagram(Server, "a | 1 | 1024"u8);
         sender.OnPayloadFilled(StartTime);
         return sender;
     }

@@ -51,7 +51,7 @@ internal sealed class LossyTransferSimulation
     /// <summary>Runs until the sender is done, and what is underway has arrived.</summary>
     public ClassicSenderAction Run()
     {
-        var action = ExecuteAction(_sender.Begin(Receiver.Now));
+        var action = ExecuteAction(_sender.SendStartMessage(Receiver.Now));
         while (action == ClassicSenderAction.Wait || _inFlight.Count > 0)
         {
             if (
@@ -78,7 +78,7 @@ internal sealed class LossyTransferSimulation
     {
         if (to == Server)
         {
-            Receiver.Receive(Client, datagram);
+            Receiver.DeliverDatagram(Client, datagram);
             while (Receiver.SentDatagrams.TryDequeue(out var response))
             {
                 Send(response.To, response.Datagram);
@@ -87,7 +87,7 @@ internal sealed class LossyTransferSimulation
             return ClassicSenderAction.Wait;
         }
 
-        var action = _sender.Receive(Server, datagram);
+        var action = _sender.HandleDatagram(Server, datagram);
         if (action != ClassicSenderAction.Wait)
         {
             _losses = 0;

@@ -15,7 +15,7 @@ public sealed class LossyTransferTests
     /// <summary>
     /// Sizes around one datagram and around two, of which the header takes <see cref="HeaderSize"/> bytes.
     /// </summary>
-    public static TheoryData<int> Sizes =>
+    public static TheoryData<int> FileSizes =>
         [
             0,
             1,
@@ -29,7 +29,7 @@ public sealed class LossyTransferTests
         ];
 
     [Theory]
-    [MemberData(nameof(Sizes))]
+    [MemberData(nameof(FileSizes))]
     public void Files_of_various_sizes_arrive_intact(int size)
     {
         foreach (var seed in TestSeed.GetSeeds(20))
@@ -70,7 +70,7 @@ public sealed class LossyTransferTests
             $"seed {seed}: {simulation.Receiver.StoredFiles.Count} files"
         );
         simulation.Receiver.AdvanceTime(ClassicReceiver.IdleTimeout);
-        Assert.Equal((0, 0), (simulation.Receiver.Machine.SessionCount, simulation.Receiver.OpenFileCount));
+        Assert.Equal((0, 0), (simulation.Receiver.Receiver.SessionCount, simulation.Receiver.OpenFileCount));
     }
 
     private static byte[] CreateContent(ulong seed, int size)

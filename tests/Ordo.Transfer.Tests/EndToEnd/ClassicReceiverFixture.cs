@@ -32,7 +32,7 @@ internal sealed class ClassicReceiverFixture : IReceiverReporter, IDisposable
     public ConcurrentQueue<string> Errors { get; } = new();
 
     /// <summary>Sends a file to it.</summary>
-    public ClassicSenderAction Send(string path, string name)
+    public ClassicSenderAction SendFile(string path, string name)
     {
         using var port = UdpPort.Open(new IPEndPoint(IPAddress.Loopback, 0));
         using var file = SourceFile.Open(path);

@@ -10,24 +10,24 @@ namespace Ordo.Transfer.Tests.EndToEnd;
 /// <summary>The receiver with a real port, real files and the sender of this program.</summary>
 public sealed class FileReceiverTests : IDisposable
 {
-    private readonly TemporaryFolder _source = new();
-    private readonly TemporaryFolder _destination = new();
+    private readonly TemporaryFolder _sourceFolder = new();
+    private readonly TemporaryFolder _destinationFolder = new();
 
     public void Dispose()
     {
-        _source.Dispose();
-        _destination.Dispose();
+        _sourceFolder.Dispose();
+        _destinationFolder.Dispose();
     }
 
     [Fact]
     public async Task Serves_ten_concurrent_clients()
     {
-        using var receiver = new ClassicReceiverFixture(new InboxOptions(_destination.Path));
+        using var receiver = new ClassicReceiverFixture(new InboxOptions(_destinationFolder.Path));
         var clients = Enumerable
             .Range(0, 10)
             .Select(client =>
                 Task.Factory.StartNew(
-                    () => receiver.Send(CreateRandomFile($"{client}", client * 20_000), $"f{client}"),
+                    () => receiver.SendFile(CreateRandomFile($"{client}", client * 20_000), $"f{client}"),
                     TestContext.Current.CancellationToken,
                     TaskCreationOptions.LongRunning,
                     TaskScheduler.Default
@@ -36,38 +36,43 @@ public sealed class FileReceiverTests : IDisposable
         Assert.All(await Task.WhenAll(clients), result => Assert.Equal(ClassicSenderAction.Done, result));
         for (var client = 0; client < 10; client++)
         {
-            Assert.Equal(File.ReadAllBytes(_source[$"{client}"]), File.ReadAllBytes(_destination[$"f{client}"]));
+            Assert.Equal(
+                File.ReadAllBytes(_sourceFolder[$"{client}"]),
+                File.ReadAllBytes(_destinationFolder[$"f{client}"])
+            );
         }
 
-        Assert.Equal(10, _destination.EntryNames.Count);
+        Assert.Equal(10, _destinationFolder.EntryNames.Count);
     }
 
     [Fact]
     public void Transfers_a_file_with_the_maximum_buffer_size()
     {
         using var receiver = new ClassicReceiverFixture(
-            new InboxOptions(_destination.Path),
+            new InboxOptions(_destinationFolder.Path),
             new ClassicReceiverOptions { BufferSize = 65_507 }
         );
-        Assert.Equal(ClassicSenderAction.Done, receiver.Send(CreateRandomFile("a", 10_000_000), "a"));
-        Assert.Equal(File.ReadAllBytes(_source["a"]), File.ReadAllBytes(_destination["a"]));
+        Assert.Equal(ClassicSenderAction.Done, receiver.SendFile(CreateRandomFile("a", 10_000_000), "a"));
+        Assert.Equal(File.ReadAllBytes(_sourceFolder["a"]), File.ReadAllBytes(_destinationFolder["a"]));
     }
 
     [Fact]
     public void Reports_the_stored_name_when_the_requested_name_exists()
     {
-        using var receiver = new ClassicReceiverFixture(new InboxOptions(_destination.Path));
+        using var receiver = new ClassicReceiverFixture(new InboxOptions(_destinationFolder.Path));
         var path = CreateRandomFile("a", 10);
-        receiver.Send(path, "a");
-        receiver.Send(path, "x/a");
-        receiver.Send(path, "a");
+        receiver.SendFile(path, "a");
+        receiver.SendFile(path, "x/a");
+        receiver.SendFile(path, "a");
         Assert.Equal([("a", "a"), ("a", "a.1"), ("a", "a.2")], receiver.StoredFiles);
     }
 
     [Fact]
     public async Task Rejected_starts_get_no_response_and_are_reported_locally()
     {
-        using var receiver = new ClassicReceiverFixture(new InboxOptions(_destination.Path) { MaxFileSize = 100 });
+        using var receiver = new ClassicReceiverFixture(
+            new InboxOptions(_destinationFolder.Path) { MaxFileSize = 100 }
+        );
         using var socket = Connect(receiver);
         string[] starts = ["s | 0 | .. | 5", "s | 0 | /etc/x | 5", "s | 0 |  | 5", "s | 0 | a | 101"];
         foreach (var start in starts)
@@ -85,7 +90,7 @@ public sealed class FileReceiverTests : IDisposable
     {
         var random = new SeededRandom((ulong)TestSeed.Get());
         using var receiver = new ClassicReceiverFixture(
-            new InboxOptions(_destination.Path) { Overwrite = true },
+            new InboxOptions(_destinationFolder.Path) { Overwrite = true },
             new ClassicReceiverOptions { MaxSessions = 16 }
         );
         var attackers = Enumerable.Range(0, 6).Select(_ => Connect(receiver)).ToList();
@@ -102,7 +107,7 @@ public sealed class FileReceiverTests : IDisposable
         }
 
         attackers.ForEach(attacker => attacker.Dispose());
-        Assert.Equal(new string('x', 2000), File.ReadAllText(_destination["client"]));
+        Assert.Equal(new string('x', 2000), File.ReadAllText(_destinationFolder["client"]));
         Assert.Contains(receiver.StoredFiles, file => file.Name != "client");
         Assert.Contains(receiver.Errors, line => line.Contains("is refused", StringComparison.Ordinal));
     }
@@ -137,8 +142,8 @@ public sealed class FileReceiverTests : IDisposable
 
     private string CreateRandomFile(string name, int size)
     {
-        File.WriteAllBytes(_source[name], RandomNumberGenerator.GetBytes(size));
-        return _source[name];
+        File.WriteAllBytes(_sourceFolder[name], RandomNumberGenerator.GetBytes(size));
+        return _sourceFolder[name];
     }
 
     private static Socket Connect(ClassicReceiverFixture receiver)

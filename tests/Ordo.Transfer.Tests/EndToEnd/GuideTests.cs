@@ -9,7 +9,7 @@ public sealed class GuideTests : IAsyncLifetime
     private const string GuidePath = "systems/Ordo.Transfer/docs/GUIDE.md";
 
     private readonly TemporaryFolder _folder = new();
-    private readonly Dictionary<string, string> _ports = new[] { "7600", "7601", "7610" }.ToDictionary(
+    private readonly Dictionary<string, string> _portSubstitutions = new[] { "7600", "7601", "7610" }.ToDictionary(
         port => port,
         _ => $"{FreePorts.AllocateUdp()}",
         StringComparer.Ordinal
@@ -71,7 +71,7 @@ public sealed class GuideTests : IAsyncLifetime
         var server = TestProcess.StartShell(_folder.Path, $"exec {SubstitutePorts(line)}");
         _servers.Add(server);
         await server.WaitForErrorLineAsync(error =>
-            _ports.Values.Any(port => error.Contains(port, StringComparison.Ordinal))
+            _portSubstitutions.Values.Any(port => error.Contains(port, StringComparison.Ordinal))
         );
     }
 
@@ -93,7 +93,7 @@ public sealed class GuideTests : IAsyncLifetime
         Regex.Replace(
             line,
             @"\b(7600|7601|7610)\b",
-            match => _ports[match.Value],
+            match => _portSubstitutions[match.Value],
             RegexOptions.ExplicitCapture,
             TimeSpan.FromSeconds(1)
         );

@@ -14,30 +14,33 @@ public sealed class TransferCommandTests : IDisposable
 {
     private const string ReadyLine = "Server is ready to recieve messages";
 
-    private readonly TemporaryFolder _source = new();
-    private readonly TemporaryFolder _destination = new();
+    private readonly TemporaryFolder _sourceFolder = new();
+    private readonly TemporaryFolder _destinationFolder = new();
 
     public void Dispose()
     {
-        _source.Dispose();
-        _destination.Dispose();
+        _sourceFolder.Dispose();
+        _destinationFolder.Dispose();
     }
 
     [Fact]
-    public async Task Serves_the_Python_client_and_prints_the_published_output()
+    public async Task Serves_the_Python_client_and_prints_the_specified_output()
     {
         var port = AllocatePort();
         await using var receiver = await StartReceiverAsync(port);
         foreach (var size in new[] { 0, 1, 1015, 1016, 1017, 5000, 300_000 })
         {
             await SendWithPythonClientAsync(port, CreateRandomFile($"{size}", size), $"f{size}");
-            Assert.Equal(File.ReadAllBytes(_source[$"{size}"]), File.ReadAllBytes(_destination[$"f{size}"]));
+            Assert.Equal(
+                File.ReadAllBytes(_sourceFolder[$"{size}"]),
+                File.ReadAllBytes(_destinationFolder[$"f{size}"])
+            );
         }
 
-        File.WriteAllText(_source["bars"], string.Concat(Enumerable.Repeat(" | ", 3000)));
-        await SendWithPythonClientAsync(port, _source["bars"], "a | b");
-        await SendWithPythonClientAsync(port, _source["bars"], "a | b");
-        Assert.Equal(File.ReadAllText(_source["bars"]), File.ReadAllText(_destination["a | b.1"]));
+        File.WriteAllText(_sourceFolder["bars"], string.Concat(Enumerable.Repeat(" | ", 3000)));
+        await SendWithPythonClientAsync(port, _sourceFolder["bars"], "a | b");
+        await SendWithPythonClientAsync(port, _sourceFolder["bars"], "a | b");
+        Assert.Equal(File.ReadAllText(_sourceFolder["bars"]), File.ReadAllText(_destinationFolder["a | b.1"]));
 
         Assert.Equal(0, await receiver.InterruptAsync());
         var output = receiver.OutputLines;
@@ -64,7 +67,9 @@ public sealed class TransferCommandTests : IDisposable
 
         Assert.All(names, name =>
             Assert.True(
-                File.ReadAllBytes(_source[name]).AsSpan().SequenceEqual(File.ReadAllBytes(_destination[name])),
+                File.ReadAllBytes(_sourceFolder[name])
+                    .AsSpan()
+                    .SequenceEqual(File.ReadAllBytes(_destinationFolder[name])),
                 name
             )
         );
@@ -93,7 +98,7 @@ public sealed class TransferCommandTests : IDisposable
     public async Task Sends_files_to_the_Python_server()
     {
         var port = AllocatePort();
-        await using var server = TransferProcess.StartPythonPeer("server", port, _destination.Path);
+        await using var server = TransferProcess.StartPythonPeer("server", port, _destinationFolder.Path);
         await server.WaitForOutputLineAsync(line => line == "ready");
         foreach (var size in new[] { 0, 1, 5000 })
         {
@@ -116,7 +121,10 @@ public sealed class TransferCommandTests : IDisposable
                 output.Where(line => !line.StartsWith("Timeout happend", StringComparison.Ordinal)).Distinct().Take(4)
             );
             Assert.Equal("File transmitted successfuly", output[^1]);
-            Assert.Equal(File.ReadAllBytes(_source[$"{size}"]), File.ReadAllBytes(_destination[$"f{size}"]));
+            Assert.Equal(
+                File.ReadAllBytes(_sourceFolder[$"{size}"]),
+                File.ReadAllBytes(_destinationFolder[$"f{size}"])
+            );
         }
     }
 
@@ -140,7 +148,7 @@ public sealed class TransferCommandTests : IDisposable
             )
         );
         Assert.Equal(0, await receiver.InterruptAsync());
-        Assert.Empty(_destination.EntryNames);
+        Assert.Empty(_destinationFolder.EntryNames);
     }
 
     private static async Task<bool> TryExchangeAsync(UdpClient client, string message)
@@ -168,8 +176,8 @@ public sealed class TransferCommandTests : IDisposable
         // As on a file system of small files: a write beyond is an error, and no signal. Without W^X the runtime makes
         // no large file of its own.
         await using var receiver = TestProcess.StartShell(
-            _source.Path,
-            $"trap '' XFSZ; ulimit -f 2048; DOTNET_EnableWriteXorExecute=0 exec ./ordo transfer receive {port} --dir '{_destination.Path}' --classic"
+            _sourceFolder.Path,
+            $"trap '' XFSZ; ulimit -f 2048; DOTNET_EnableWriteXorExecute=0 exec ./ordo transfer receive {port} --dir '{_destinationFolder.Path}' --classic"
         );
         await receiver.WaitForOutputLineAsync(line => line == ReadyLine);
         await using (
@@ -195,7 +203,7 @@ public sealed class TransferCommandTests : IDisposable
             "--classic"
         );
         Assert.Equal(0, (await smallSender.WaitForResultAsync()).ExitCode);
-        Assert.Equal(["small"], _destination.EntryNames);
+        Assert.Equal(["small"], _destinationFolder.EntryNames);
     }
 
     [Fact]
@@ -205,7 +213,7 @@ public sealed class TransferCommandTests : IDisposable
         // signal is ignored. The runtime would map a file that is larger.
         var port = AllocatePort();
         await using var receiver = TestProcess.StartShell(
-            _destination.Path,
+            _destinationFolder.Path,
             $"trap '' XFSZ && ulimit -f 2048 && DOTNET_EnableWriteXorExecute=0 exec ./ordo transfer receive {port} --dir ."
         );
         await receiver.WaitForOutputLineAsync(line => line == ReadyLine);
@@ -220,7 +228,7 @@ public sealed class TransferCommandTests : IDisposable
         Assert.Equal(1, exitCode);
         Assert.Contains("cannot be written there", Assert.Single(errors), StringComparison.Ordinal);
         Assert.Contains("'small'", output[^1], StringComparison.Ordinal);
-        Assert.Equal(File.ReadAllBytes(_source["small"]), File.ReadAllBytes(_destination["small"]));
+        Assert.Equal(File.ReadAllBytes(_sourceFolder["small"]), File.ReadAllBytes(_destinationFolder["small"]));
     }
 
     [Fact]
@@ -248,7 +256,7 @@ public sealed class TransferCommandTests : IDisposable
             "receive",
             port,
             "--dir",
-            _destination.Path,
+            _destinationFolder.Path,
             "--classic",
             "--json"
         );
@@ -279,7 +287,7 @@ public sealed class TransferCommandTests : IDisposable
             "receive",
             port,
             "--dir",
-            _destination.Path,
+            _destinationFolder.Path,
             "--max-size",
             "99",
             "--json"
@@ -308,7 +316,7 @@ public sealed class TransferCommandTests : IDisposable
         await using var senderWithoutReceiver = TransferProcess.Start(
             "send",
             $"127.0.0.1:{AllocatePort()}",
-            _source["small"],
+            _sourceFolder["small"],
             "--json"
         );
         (exitCode, output, errors) = await senderWithoutReceiver.WaitForResultAsync();
@@ -323,7 +331,7 @@ public sealed class TransferCommandTests : IDisposable
         using var occupiedSocket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         var port = AllocatePort();
         occupiedSocket.Bind(new IPEndPoint(IPAddress.Loopback, int.Parse(port, CultureInfo.InvariantCulture)));
-        File.WriteAllText(_source["file"], "");
+        File.WriteAllText(_sourceFolder["file"], "");
         await AssertFailsAsync(1, "is taken", "receive", port);
         await AssertFailsAsync(
             1,
@@ -331,15 +339,15 @@ public sealed class TransferCommandTests : IDisposable
             "receive",
             AllocatePort(),
             "--dir",
-            _source["file/inbox"]
+            _sourceFolder["file/inbox"]
         );
         await AssertFailsAsync(1, "there is no file 'missing'", "send", "127.0.0.1:9", "missing");
-        Directory.CreateDirectory(_source["empty"]);
-        await AssertFailsAsync(1, "there is no file in", "send", "127.0.0.1:9", _source["empty"]);
+        Directory.CreateDirectory(_sourceFolder["empty"]);
+        await AssertFailsAsync(1, "there is no file in", "send", "127.0.0.1:9", _sourceFolder["empty"]);
         await AssertFailsAsync(2, "--dir must name a folder", "receive", AllocatePort(), "--dir", "");
         await AssertFailsAsync(2, "would send to itself", "relay", port, $"127.0.0.1:{port}");
         await AssertFailsAsync(2, "put --all before several files", "send", "127.0.0.1:9", "a", "b", "c");
-        await AssertFailsAsync(2, "it leads to another folder", "send", "127.0.0.1:9", _source["file"], "..");
+        await AssertFailsAsync(2, "it leads to another folder", "send", "127.0.0.1:9", _sourceFolder["file"], "..");
         await AssertFailsAsync(2, "see ", "send", "127.0.0.1", "a");
         await AssertFailsAsync(2, "see ", "receive", "70000");
     }
@@ -364,14 +372,14 @@ public sealed class TransferCommandTests : IDisposable
 
     private async Task<TestProcess> StartReceiverAsync(string port)
     {
-        var receiver = TransferProcess.Start("receive", port, "--dir", _destination.Path);
+        var receiver = TransferProcess.Start("receive", port, "--dir", _destinationFolder.Path);
         await receiver.WaitForOutputLineAsync(line => line == ReadyLine);
         return receiver;
     }
 
     private string CreateRandomFile(string name, int size)
     {
-        File.WriteAllBytes(_source[name], RandomNumberGenerator.GetBytes(size));
-        return _source[name];
+        File.WriteAllBytes(_sourceFolder[name], RandomNumberGenerator.GetBytes(size));
+        return _sourceFolder[name];
     }
 }

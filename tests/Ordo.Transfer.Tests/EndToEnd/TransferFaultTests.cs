@@ -9,7 +9,7 @@ public sealed class TransferFaultTests : IAsyncDisposable
     private const string FileName = "file";
     private const string TimeoutSeconds = "300";
 
-    private readonly TemporaryFolder _source = new();
+    private readonly TemporaryFolder _sourceFolder = new();
     private readonly TemporaryFolder _inbox = new();
     private readonly List<TestProcess> _processes = [];
     private readonly string _receiverPort = $"{FreePorts.AllocateUdp()}";
@@ -22,14 +22,14 @@ public sealed class TransferFaultTests : IAsyncDisposable
             await process.DisposeAsync();
         }
 
-        _source.Dispose();
+        _sourceFolder.Dispose();
         _inbox.Dispose();
     }
 
     [Fact]
     public async Task A_stop_and_wait_transfer_survives_lost_duplicated_and_reordered_datagrams()
     {
-        File.WriteAllBytes(_source[FileName], RandomNumberGenerator.GetBytes(4_000));
+        File.WriteAllBytes(_sourceFolder[FileName], RandomNumberGenerator.GetBytes(4_000));
         await StartReceiverAsync(_receiverPort);
         var proxy = TrackProcess(Python.StartScript("Classic/lossy_proxy.py", [], _relayPort, _receiverPort));
         await proxy.WaitForOutputLineAsync(line => line == "ready");
@@ -71,7 +71,7 @@ public sealed class TransferFaultTests : IAsyncDisposable
     /// <summary>Starts a transfer that would take 40 seconds, and waits until its first bytes are stored.</summary>
     private async Task<(TestProcess Receiver, TestProcess Relay, TestProcess Sender)> StartSlowTransferAsync()
     {
-        File.WriteAllBytes(_source[FileName], RandomNumberGenerator.GetBytes(40_000_000));
+        File.WriteAllBytes(_sourceFolder[FileName], RandomNumberGenerator.GetBytes(40_000_000));
         var receiver = await StartReceiverAsync(_receiverPort);
         var relay = TrackProcess(
             TransferProcess.Start("relay", _relayPort, $"127.0.0.1:{_receiverPort}", "--rate", "1000000")
@@ -92,12 +92,14 @@ public sealed class TransferFaultTests : IAsyncDisposable
     }
 
     private TestProcess StartSender(string port, params string[] options) =>
-        TrackProcess(TransferProcess.Start(["send", $"127.0.0.1:{port}", _source[FileName], .. options]));
+        TrackProcess(TransferProcess.Start(["send", $"127.0.0.1:{port}", _sourceFolder[FileName], .. options]));
 
     private async Task AssertArrivesIntactAsync(TestProcess sender)
     {
         (await sender.WaitForResultAsync()).AssertSuccess();
-        Assert.True(File.ReadAllBytes(_source[FileName]).AsSpan().SequenceEqual(File.ReadAllBytes(_inbox[FileName])));
+        Assert.True(
+            File.ReadAllBytes(_sourceFolder[FileName]).AsSpan().SequenceEqual(File.ReadAllBytes(_inbox[FileName]))
+        );
     }
 
     private TestProcess TrackProcess(TestProcess process)

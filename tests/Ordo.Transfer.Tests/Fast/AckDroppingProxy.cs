@@ -12,12 +12,12 @@ namespace Ordo.Transfer.Tests.Fast;
 internal sealed class AckDroppingProxy : IDisposable
 {
     private readonly IPEndPoint _server;
-    private readonly Socket _senderSide = OpenSocket();
-    private readonly Socket _receiverSide = OpenSocket();
+    private readonly Socket _senderSideSocket = OpenSocket();
+    private readonly Socket _receiverSideSocket = OpenSocket();
     private readonly Thread _thread;
     private EndPoint? _client;
     private ulong _sessionId;
-    private volatile bool _isHealed;
+    private volatile bool _shouldForwardAcks;
     private volatile bool _isStopped;
 
     public AckDroppingProxy(IPEndPoint server)
@@ -27,17 +27,17 @@ internal sealed class AckDroppingProxy : IDisposable
         _thread.Start();
     }
 
-    public IPEndPoint LocalEndPoint => (IPEndPoint)_senderSide.LocalEndPoint!;
+    public IPEndPoint LocalEndPoint => (IPEndPoint)_senderSideSocket.LocalEndPoint!;
 
     /// <summary>Ends the session, and lets everything pass from then on.</summary>
-    public void Heal() => _isHealed = true;
+    public void StopDroppingAcks() => _shouldForwardAcks = true;
 
     public void Dispose()
     {
         _isStopped = true;
         _thread.Join();
-        _senderSide.Dispose();
-        _receiverSide.Dispose();
+        _senderSideSocket.Dispose();
+        _receiverSideSocket.Dispose();
     }
 
     private static Socket OpenSocket()
@@ -57,13 +57,13 @@ internal sealed class AckDroppingProxy : IDisposable
         var wasHealed = false;
         while (!_isStopped)
         {
-            if (_isHealed && !wasHealed)
+            if (_shouldForwardAcks && !wasHealed)
             {
                 wasHealed = true;
-                _senderSide.SendTo(CreateUnknownSessionDatagram(), _client!);
+                _senderSideSocket.SendTo(CreateUnknownSessionDatagram(), _client!);
             }
 
-            var ready = new List<Socket> { _senderSide, _receiverSide };
+            var ready = new List<Socket> { _senderSideSocket, _receiverSideSocket };
             Socket.Select(ready, null, null, PollMicroseconds);
             foreach (var socket in ready)
             {
@@ -76,15 +76,15 @@ internal sealed class AckDroppingProxy : IDisposable
     private void Forward(Socket socket, ReadOnlySpan<byte> datagram, EndPoint from)
     {
         Assert.True(DatagramHeader.TryRead(datagram, out var header));
-        if (socket == _senderSide)
+        if (socket == _senderSideSocket)
         {
             _client = from;
-            _sessionId = header.Kind == DatagramKind.Data && !_isHealed ? header.SessionId : _sessionId;
-            _receiverSide.SendTo(datagram, SocketFlags.None, _server);
+            _sessionId = header.Kind == DatagramKind.Data && !_shouldForwardAcks ? header.SessionId : _sessionId;
+            _receiverSideSocket.SendTo(datagram, SocketFlags.None, _server);
         }
-        else if (_isHealed || header.Kind == DatagramKind.Accept)
+        else if (_shouldForwardAcks || header.Kind == DatagramKind.Accept)
         {
-            _senderSide.SendTo(datagram, SocketFlags.None, _client!);
+            _senderSideSocket.SendTo(datagram, SocketFlags.None, _client!);
         }
     }
 

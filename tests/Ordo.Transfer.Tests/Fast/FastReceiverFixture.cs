@@ -32,7 +32,7 @@ internal sealed class FastReceiverFixture : IReceiverReporter, IDisposable
             this,
             (options ?? new FastReceiverOptions()) with
             {
-                Key = key,
+                EncryptionKey = key,
             }
         );
         _receiver = new FileReceiver(

@@ -52,7 +52,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
             foreach (var kind in Enum.GetValues<DatagramKind>())
             {
                 _port.SentDatagrams.Clear();
-                Receive(new Peer(7, 7), CreateHandshakeDatagram(size, kind, (ulong)size));
+                DeliverDatagram(new Peer(7, 7), CreateHandshakeDatagram(size, kind, (ulong)size));
                 Assert.True(_port.SentDatagrams.Sum(sent => sent.Datagram.Length) <= size, $"{kind} of {size} bytes");
             }
         }
@@ -77,7 +77,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
         var sessionId = OpenSession();
         SendHandshakes(HandshakesPerRoundTrip);
         _port.SentDatagrams.Clear();
-        Receive(new Peer(7, 7), CreateDataDatagram(sessionId, 0, 0, 0));
+        DeliverDatagram(new Peer(7, 7), CreateDataDatagram(sessionId, 0, 0, 0));
         _receiver.Tick(_now);
         Assert.True(DatagramHeader.TryRead(Assert.Single(_port.SentDatagrams).Datagram, out var response));
         Assert.Equal(DatagramKind.Ack, response.Kind);
@@ -88,7 +88,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
     {
         var sessionId = OpenSession();
         Assert.Equal(sessionId, OpenSession());
-        Receive(new Peer(7, 7), CreateDataDatagram(sessionId, 0, 0, 0));
+        DeliverDatagram(new Peer(7, 7), CreateDataDatagram(sessionId, 0, 0, 0));
         _receiver.Tick(_now);
         Assert.Equal(sessionId, OpenSession());
         Assert.Equal(1, _receiver.SessionCount);
@@ -104,7 +104,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
     public void Frees_the_memory_of_an_ended_session_without_further_traffic()
     {
         var initialMemory = _receiver.AvailableMemory;
-        Receive(new Peer(7, 7), CreateDataDatagram(OpenSession(), 0, 0, 0));
+        DeliverDatagram(new Peer(7, 7), CreateDataDatagram(OpenSession(), 0, 0, 0));
         Assert.InRange(_receiver.AvailableMemory, 0, initialMemory - 1);
         while (_receiver.AvailableMemory < initialMemory)
         {
@@ -131,13 +131,17 @@ public sealed class FastReceiverRobustnessTests : IDisposable
             new FakeReceiverReporter(() => isReported = true, BlockWorker),
             new FastReceiverOptions { ShutdownTimeout = TimeSpan.FromMilliseconds(20) }
         );
-        receiver.Receive(
+        receiver.HandleDatagram(
             _now,
             new Peer(7, 7),
             CreateHandshakeDatagram(HandshakeRequest.MinSize, DatagramKind.Handshake, 1)
         );
         Assert.True(DatagramHeader.TryRead(_port.SentDatagrams[^1].Datagram, out var header));
-        receiver.Receive(_now, new Peer(7, 7), CreateDataDatagram(header.SessionId, 0, 0, 0, CreateEmptyFileRecords()));
+        receiver.HandleDatagram(
+            _now,
+            new Peer(7, 7),
+            CreateDataDatagram(header.SessionId, 0, 0, 0, CreateEmptyFileRecords())
+        );
         receiver.Tick(_now);
         workerBlocked.Wait(TestContext.Current.CancellationToken);
         receiver.Dispose();
@@ -178,7 +182,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
             {
                 foreach (var offset in boundaryValues)
                 {
-                    Receive(new Peer(7, 7), CreateDataDatagram(sessionId, packetNumber, leastUnacked, offset));
+                    DeliverDatagram(new Peer(7, 7), CreateDataDatagram(sessionId, packetNumber, leastUnacked, offset));
                     _now += TimeSpan.FromMilliseconds(1);
                     _receiver.Tick(_now);
                 }
@@ -192,7 +196,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
         var sessionIds = Enumerable.Range(0, 200).Select(i => OpenSession((ushort)(i + 1))).ToList();
         foreach (var (i, sessionId) in sessionIds.Index())
         {
-            Receive(new Peer(7, (ushort)(i + 1)), CreateDataDatagram(sessionId, 0, 0, 0));
+            DeliverDatagram(new Peer(7, (ushort)(i + 1)), CreateDataDatagram(sessionId, 0, 0, 0));
         }
 
         Assert.InRange(_receiver.AvailableMemory, 0, new FastReceiverOptions().MemoryLimit);
@@ -203,17 +207,20 @@ public sealed class FastReceiverRobustnessTests : IDisposable
     {
         for (ushort port = 1; port < 1000; port++)
         {
-            Receive(new Peer(7, port), CreateHandshakeDatagram(HandshakeRequest.MinSize, DatagramKind.Handshake, 1));
+            DeliverDatagram(
+                new Peer(7, port),
+                CreateHandshakeDatagram(HandshakeRequest.MinSize, DatagramKind.Handshake, 1)
+            );
             Assert.True(DatagramHeader.TryRead(_port.SentDatagrams[^1].Datagram, out var header));
             if (header.Kind == DatagramKind.Reject)
             {
                 break;
             }
 
-            Receive(new Peer(7, port), CreateDataDatagram(header.SessionId, 0, 0, 0));
+            DeliverDatagram(new Peer(7, port), CreateDataDatagram(header.SessionId, 0, 0, 0));
         }
 
-        Assert.Equal(new FastReceiverOptions().MaxSessionsByMemory, _receiver.EstablishedCount);
+        Assert.Equal(new FastReceiverOptions().MaxSessionsByMemory, _receiver.EstablishedSessionCount);
     }
 
     [Fact]
@@ -234,7 +241,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
         var sentBytes = 0L;
         for (ulong packetNumber = 0; packetNumber < 2_000; packetNumber++)
         {
-            Receive(
+            DeliverDatagram(
                 new Peer(7, 7),
                 CreateDataDatagram(sessionId, packetNumber, packetNumber, (ulong)sentBytes, invalidOffers.ToArray())
             );
@@ -320,7 +327,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
                 DatagramHeader.WriteCrc(datagram);
             }
 
-            Receive(new Peer(7, 7), datagram);
+            DeliverDatagram(new Peer(7, 7), datagram);
             _receiver.Tick(_now);
         }
 
@@ -345,7 +352,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
             var (chunkOffset, length) = chunks[random.NextBool(0.7) ? packetNumber / 2 : random.Next(chunks.Count)];
             var leastUnacked = random.NextBool(0.95) ? 0 : (ulong)random.Next(packetNumber + 10);
             var offset = random.NextBool(0.98) ? (ulong)chunkOffset : random.NextUInt64() >> random.Next(64);
-            Receive(
+            DeliverDatagram(
                 new Peer(7, port),
                 CreateDataDatagram(
                     sessionId,
@@ -435,7 +442,10 @@ public sealed class FastReceiverRobustnessTests : IDisposable
 
     private ulong OpenSession(ushort port = 7, ulong nonce = 1)
     {
-        Receive(new Peer(7, port), CreateHandshakeDatagram(HandshakeRequest.MinSize, DatagramKind.Handshake, nonce));
+        DeliverDatagram(
+            new Peer(7, port),
+            CreateHandshakeDatagram(HandshakeRequest.MinSize, DatagramKind.Handshake, nonce)
+        );
         Assert.True(DatagramHeader.TryRead(_port.SentDatagrams[^1].Datagram, out var header));
         Assert.Equal(DatagramKind.Accept, header.Kind);
         return header.SessionId;
@@ -445,7 +455,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
     {
         for (var i = 0; i < count; i++)
         {
-            Receive(
+            DeliverDatagram(
                 new Peer(8, (ushort)i),
                 CreateHandshakeDatagram(HandshakeRequest.MinSize, DatagramKind.Handshake, (ulong)i)
             );
@@ -474,5 +484,5 @@ public sealed class FastReceiverRobustnessTests : IDisposable
         }
     }
 
-    private void Receive(Peer from, byte[] datagram) => _receiver.Receive(_now, from, datagram);
+    private void DeliverDatagram(Peer from, byte[] datagram) => _receiver.HandleDatagram(_now, from, datagram);
 }

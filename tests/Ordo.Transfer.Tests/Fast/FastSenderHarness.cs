@@ -27,7 +27,7 @@ internal sealed class FastSenderHarness : ISenderReporter, IDisposable
         (ProgressThresholdBytes, _stopAtThreshold) = (progressThresholdBytes, stopAtThreshold);
         var options = new FastSendOptions(to.ToString())
         {
-            Key = key,
+            EncryptionKey = key,
             IdleTimeout = idleTimeout ?? FastSendOptions.DefaultIdleTimeout,
         };
         _sendLoop = new FastSendLoop(_port, to.ToPeer(), items, options, this);
@@ -57,7 +57,7 @@ internal sealed class FastSenderHarness : ISenderReporter, IDisposable
 
     public void Stop() => _cancellation.Cancel();
 
-    public void WriteClassicLine(string line) { }
+    public void WriteClassicStatusLine(string line) { }
 
     public void ReportProgress(string name, long ackedBytes, long size)
     {

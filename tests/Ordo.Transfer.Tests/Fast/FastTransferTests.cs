@@ -67,8 +67,8 @@ public sealed class FastTransferTests
         var results = FastSenderHarness.Run(receiver.LocalEndPoint, items);
         Assert.All(items.Index(), item =>
         {
-            Assert.Equal(item.Item.Name, results.GetStoredName(item.Index));
-            directories.AssertSameContent(item.Item.Name, item.Item.Name);
+            Assert.Equal(item.Item.RemoteName, results.GetStoredName(item.Index));
+            directories.AssertSameContent(item.Item.RemoteName, item.Item.RemoteName);
         });
     }
 
@@ -201,7 +201,7 @@ public sealed class FastTransferTests
         SendItem[] items = [new SendItem(directories.CreateRandomFile("file", 3_000_000), "file")];
         using var receiver = new FastReceiverFixture(directories.Destination);
         var inbox = Inbox.Open(new InboxOptions(directories.Destination));
-        var modified = new DateTimeOffset(File.GetLastWriteTimeUtc(items[0].Path)).ToUnixTimeMilliseconds();
+        var modified = new DateTimeOffset(File.GetLastWriteTimeUtc(items[0].LocalPath)).ToUnixTimeMilliseconds();
         var identity = IncomingFile.ComputeIdentityHash(new("file", 3_000_000, modified));
         File.WriteAllBytes(inbox.GetPartialPath("file", identity), new byte[2_000_000]);
         FastSenderHarness.Run(receiver.LocalEndPoint, items);

@@ -34,12 +34,12 @@ internal sealed class IncomingFileWorkerHarness : IReceiverReporter, IDisposable
             this,
             _replies.Add
         );
-        Records = new RecordWriter(_buffer, () => { });
+        RecordWriter = new RecordWriter(_buffer, () => { });
         _thread = new Thread(_worker.Run);
         _thread.Start();
     }
 
-    public RecordWriter Records { get; }
+    public RecordWriter RecordWriter { get; }
 
     public ConcurrentQueue<string> Errors { get; } = new();
 
@@ -59,9 +59,9 @@ internal sealed class IncomingFileWorkerHarness : IReceiverReporter, IDisposable
     /// <summary>Sends a file after its offer.</summary>
     public void SendFile(int fileIndex, byte[] content)
     {
-        Records.Write(new BeginFileRecord(fileIndex, StartOffset: 0));
-        Records.WriteContent(content);
-        Records.WriteEndFile(ComputeDigest(content));
+        RecordWriter.Write(new BeginFileRecord(fileIndex, StartOffset: 0));
+        RecordWriter.WriteContent(content);
+        RecordWriter.WriteEndFile(ComputeDigest(content));
     }
 
     /// <summary>Waits until it has ended by itself.</summary>

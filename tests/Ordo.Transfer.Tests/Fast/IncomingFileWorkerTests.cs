@@ -8,7 +8,7 @@ namespace Ordo.Transfer.Tests.Fast;
 /// <summary>What the records of a session make of the directory.</summary>
 public sealed class IncomingFileWorkerTests : IDisposable
 {
-    private static readonly byte[] Content = [.. Enumerable.Range(0, 100).Select(i => (byte)i)];
+    private static readonly byte[] FileContent = [.. Enumerable.Range(0, 100).Select(i => (byte)i)];
 
     private readonly TemporaryFolder _directory = new();
 
@@ -27,7 +27,7 @@ public sealed class IncomingFileWorkerTests : IDisposable
             out _
         )!;
         Assert.Equal(100, inbox.DiskSpace.ReservedBytes);
-        file.Begin(0);
+        file.BeginWriting(0);
         file.Write(new byte[60]);
         Assert.Equal(40, inbox.DiskSpace.ReservedBytes);
         file.Dispose();
@@ -44,10 +44,10 @@ public sealed class IncomingFileWorkerTests : IDisposable
             new byte[1_000]
         );
         using var file = IncomingFile.TryCreate(inbox, new PartialFileLocks(), offer, () => false, out _, out _)!;
-        file.Resume();
+        file.LoadPartialFile();
         Assert.Equal(1_000, file.ResumeOffset);
         Assert.Equal(offer.Size - 1_000, inbox.DiskSpace.ReservedBytes);
-        file.Begin(0);
+        file.BeginWriting(0);
         Assert.Equal(offer.Size, inbox.DiskSpace.ReservedBytes);
     }
 
@@ -56,11 +56,11 @@ public sealed class IncomingFileWorkerTests : IDisposable
     {
         File.WriteAllText(_directory["docs"], "a file");
         using var session = new IncomingFileWorkerHarness(OpenInbox());
-        session.Records.Write(new FileOffer(0, "docs/a", Content.Length, 0));
-        session.Records.Write(new BeginFileRecord(0, StartOffset: 0));
+        session.RecordWriter.Write(new FileOffer(0, "docs/a", FileContent.Length, 0));
+        session.RecordWriter.Write(new BeginFileRecord(0, StartOffset: 0));
         Assert.Equal(FileReplyKind.Rejected, session.ReadReply().Kind);
-        session.Records.Write(new FileOffer(1, "b/c", Content.Length, 0));
-        session.SendFile(1, Content);
+        session.RecordWriter.Write(new FileOffer(1, "b/c", FileContent.Length, 0));
+        session.SendFile(1, FileContent);
         Assert.Equal(FileReplyKind.Stored, session.ReadReply().Kind);
         Assert.Equal(["b", "docs"], _directory.EntryNames);
     }
@@ -71,8 +71,8 @@ public sealed class IncomingFileWorkerTests : IDisposable
         var inbox = Inbox.Open(new InboxOptions(_directory["gone"]));
         Directory.Delete(_directory["gone"]);
         using var session = new IncomingFileWorkerHarness(inbox);
-        session.Records.Write(new FileOffer(0, "a", Content.Length, 0));
-        Assert.Equal("its directory is not there", session.ReadReply().Text);
+        session.RecordWriter.Write(new FileOffer(0, "a", FileContent.Length, 0));
+        Assert.Equal("its directory is not there", session.ReadReply().NameSuffixOrReason);
         Assert.Contains(session.Errors, line => line.Contains("not there any more", StringComparison.Ordinal));
     }
 
@@ -83,8 +83,8 @@ public sealed class IncomingFileWorkerTests : IDisposable
         {
             FileStoredCallback = () => throw new InvalidOperationException("unforeseen"),
         };
-        session.Records.Write(new FileOffer(0, "a", Content.Length, 0));
-        session.SendFile(0, Content);
+        session.RecordWriter.Write(new FileOffer(0, "a", FileContent.Length, 0));
+        session.SendFile(0, FileContent);
         session.WaitForExit();
         Assert.True(session.IsFaulted);
         Assert.Contains("unforeseen", Assert.Single(session.Errors), StringComparison.Ordinal);
@@ -96,10 +96,10 @@ public sealed class IncomingFileWorkerTests : IDisposable
         var largeContent = new byte[FileOffer.MinResumableSize];
         largeContent[^1] = 1;
         var identity = IncomingFile.ComputeIdentityHash(new FileIdentity("a", largeContent.Length, 0));
-        using var lockedPartial = OpenInbox().TryResumePartial("a", identity)!;
+        using var lockedPartial = OpenInbox().TryOpenOrCreatePartialFile("a", identity)!;
         lockedPartial.Write(0, "theirs"u8);
         using var session = new IncomingFileWorkerHarness(OpenInbox());
-        session.Records.Write(new FileOffer(0, "a", largeContent.Length, 0));
+        session.RecordWriter.Write(new FileOffer(0, "a", largeContent.Length, 0));
         Assert.Equal(0, session.ReadReply().StartOffset);
         session.SendFile(0, largeContent);
         Assert.Equal(FileReplyKind.Stored, session.ReadReply().Kind);
@@ -115,18 +115,18 @@ public sealed class IncomingFileWorkerTests : IDisposable
         {
             foreach (var suffix in new[] { "", ".1" })
             {
-                first.Records.Write(new FileOffer(0, "a", Content.Length, 0));
-                first.SendFile(0, Content);
-                Assert.Equal(suffix, first.ReadReply().Text);
+                first.RecordWriter.Write(new FileOffer(0, "a", FileContent.Length, 0));
+                first.SendFile(0, FileContent);
+                Assert.Equal(suffix, first.ReadReply().NameSuffixOrReason);
             }
         }
 
         using var second = new IncomingFileWorkerHarness(OpenInbox(), locks);
         foreach (var suffix in new[] { ".1", "" })
         {
-            second.Records.Write(CreateOfferWithDigest("a", Content));
+            second.RecordWriter.Write(CreateOfferWithDigest("a", FileContent));
             Assert.Equal(
-                new FileReply(FileReplyKind.Stored, 0, Text: suffix),
+                new FileReply(FileReplyKind.Stored, 0, NameSuffixOrReason: suffix),
                 second.ReadReply() with
                 {
                     Digest = default,
@@ -134,10 +134,10 @@ public sealed class IncomingFileWorkerTests : IDisposable
             );
         }
 
-        second.Records.Write(CreateOfferWithDigest("a", Content));
+        second.RecordWriter.Write(CreateOfferWithDigest("a", FileContent));
         Assert.Equal(FileReplyKind.Proceed, second.ReadReply().Kind);
-        second.SendFile(0, Content);
-        Assert.Equal(".2", second.ReadReply().Text);
+        second.SendFile(0, FileContent);
+        Assert.Equal(".2", second.ReadReply().NameSuffixOrReason);
     }
 
     [Fact]
@@ -155,12 +155,12 @@ public sealed class IncomingFileWorkerTests : IDisposable
     public void Aborted_file_leaves_no_partial_file()
     {
         using var session = new IncomingFileWorkerHarness(OpenInbox());
-        session.Records.Write(new FileOffer(0, "a", FileOffer.MinResumableSize, 0));
+        session.RecordWriter.Write(new FileOffer(0, "a", FileOffer.MinResumableSize, 0));
         Assert.Equal(FileReplyKind.Proceed, session.ReadReply().Kind);
-        session.Records.Write(new BeginFileRecord(0, StartOffset: 0));
-        session.Records.WriteContent(Content);
-        session.Records.Write(RecordKind.AbortFile, []);
-        session.Records.Write(RecordKind.EndSession, []);
+        session.RecordWriter.Write(new BeginFileRecord(0, StartOffset: 0));
+        session.RecordWriter.WriteContent(FileContent);
+        session.RecordWriter.Write(RecordKind.AbortFile, []);
+        session.RecordWriter.Write(RecordKind.EndSession, []);
         Assert.Equal(FileReplyKind.SessionEnded, session.ReadReply().Kind);
         Assert.Empty(_directory.EntryNames);
     }
@@ -168,12 +168,12 @@ public sealed class IncomingFileWorkerTests : IDisposable
     [Fact]
     public void Requests_the_content_if_the_offered_digest_is_not_stored()
     {
-        File.WriteAllBytes(_directory["a"], [.. Content.Reverse()]);
+        File.WriteAllBytes(_directory["a"], [.. FileContent.Reverse()]);
         using var session = new IncomingFileWorkerHarness(OpenInbox());
-        session.Records.Write(CreateOfferWithDigest("a", Content));
+        session.RecordWriter.Write(CreateOfferWithDigest("a", FileContent));
         Assert.Equal(FileReplyKind.Proceed, session.ReadReply().Kind);
-        session.SendFile(0, Content);
-        Assert.Equal(".1", session.ReadReply().Text);
+        session.SendFile(0, FileContent);
+        Assert.Equal(".1", session.ReadReply().NameSuffixOrReason);
     }
 
     [Fact]
@@ -181,15 +181,15 @@ public sealed class IncomingFileWorkerTests : IDisposable
     {
         var locks = new PartialFileLocks();
         using var first = new IncomingFileWorkerHarness(OpenInbox(), locks);
-        first.Records.Write(CreateOfferWithDigest("a", Content));
+        first.RecordWriter.Write(CreateOfferWithDigest("a", FileContent));
         Assert.Equal(FileReplyKind.Proceed, first.ReadReply().Kind);
         using var second = new IncomingFileWorkerHarness(OpenInbox(), locks);
-        second.Records.Write(CreateOfferWithDigest("a", Content));
+        second.RecordWriter.Write(CreateOfferWithDigest("a", FileContent));
         Assert.Equal(FileReplyKind.Proceed, second.ReadReply().Kind);
-        first.SendFile(0, Content);
+        first.SendFile(0, FileContent);
         first.WaitForExit();
         Assert.Empty(_directory.EntryNames);
-        second.SendFile(0, Content);
+        second.SendFile(0, FileContent);
         Assert.Equal(FileReplyKind.Stored, second.ReadReply().Kind);
         Assert.Equal(["a"], _directory.EntryNames);
     }

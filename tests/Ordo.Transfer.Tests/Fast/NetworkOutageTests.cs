@@ -27,7 +27,7 @@ public sealed class NetworkOutageTests : IDisposable
         using var sender = new FastSenderHarness(proxy.LocalEndPoint, _items);
         var sendTask = sender.RunAsync();
         await WaitForStoredFilesAsync(receiver);
-        proxy.Heal();
+        proxy.StopDroppingAcks();
         await sendTask.WaitAsync(TestContext.Current.CancellationToken);
         AssertEachFileStoredOnce(sender);
     }
@@ -41,7 +41,7 @@ public sealed class NetworkOutageTests : IDisposable
     private void AssertEachFileStoredOnce(FastSenderHarness sender)
     {
         Assert.Equal(
-            _items.Select(item => item.Name).Order(StringComparer.Ordinal),
+            _items.Select(item => item.RemoteName).Order(StringComparer.Ordinal),
             Directory
                 .GetFileSystemEntries(_directories.Destination)
                 .Select(path => Path.GetFileName(path))
@@ -49,8 +49,8 @@ public sealed class NetworkOutageTests : IDisposable
         );
         Assert.All(_items.Index(), item =>
         {
-            _directories.AssertSameContent(item.Item.Name, item.Item.Name);
-            Assert.Equal(item.Item.Name, sender.Results.GetStoredName(item.Index));
+            _directories.AssertSameContent(item.Item.RemoteName, item.Item.RemoteName);
+            Assert.Equal(item.Item.RemoteName, sender.Results.GetStoredName(item.Index));
         });
     }
 }

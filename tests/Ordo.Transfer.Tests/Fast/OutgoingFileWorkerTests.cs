@@ -19,14 +19,14 @@ public sealed class OutgoingFileWorkerTests : IDisposable
     private readonly SendItem _item;
     private readonly SendResults _results;
     private StreamRingBuffer _buffer;
-    private RecordReader _records;
+    private RecordReader _recordReader;
     private Thread _thread;
 
     public OutgoingFileWorkerTests()
     {
         _item = new SendItem(_directories.CreateRandomFile("file", FileSize), "file");
         _results = new SendResults([_item]);
-        (_buffer, _records, _thread) = StartWorker();
+        (_buffer, _recordReader, _thread) = StartWorker();
     }
 
     public void Dispose()
@@ -46,7 +46,7 @@ public sealed class OutgoingFileWorkerTests : IDisposable
         Assert.Equal(RecordKind.BeginFile, ReadRecord().Kind);
         var (kind, body) = SkipContent();
         Assert.Equal(RecordKind.EndFile, kind);
-        Assert.Equal(SHA256.HashData(File.ReadAllBytes(_item.Path)), body);
+        Assert.Equal(SHA256.HashData(File.ReadAllBytes(_item.LocalPath)), body);
     }
 
     [Fact]
@@ -69,7 +69,7 @@ public sealed class OutgoingFileWorkerTests : IDisposable
     {
         Assert.Equal(RecordKind.OfferFile, ReadRecord().Kind);
         Assert.Equal(RecordKind.BeginFile, ReadRecord().Kind);
-        File.WriteAllBytes(_item.Path, new byte[10]);
+        File.WriteAllBytes(_item.LocalPath, new byte[10]);
         Assert.Equal(RecordKind.AbortFile, SkipContent().Kind);
         Assert.Equal(10, FileOffer.TryRead(ReadRecord().Body)!.Size);
     }
@@ -88,7 +88,7 @@ public sealed class OutgoingFileWorkerTests : IDisposable
         Assert.Equal(RecordKind.EndFile, SkipContent().Kind);
         StartNewSession();
         Assert.Equal(digest, FileOffer.TryRead(ReadRecord().Body)!.Digest);
-        _results.HandleReply(new FileReply(FileReplyKind.Stored, 0, Text: ".7"));
+        _results.HandleReply(new FileReply(FileReplyKind.Stored, 0, NameSuffixOrReason: ".7"));
         Assert.Equal(RecordKind.EndSession, ReadRecord().Kind);
         Assert.Equal("file.7", _results.GetStoredName(0));
     }
@@ -127,7 +127,7 @@ public sealed class OutgoingFileWorkerTests : IDisposable
         Assert.Equal(RecordKind.EndFile, SkipContent().Kind);
         StartNewSession();
         Assert.Equal(RecordKind.OfferFile, ReadRecord().Kind);
-        File.Delete(_item.Path);
+        File.Delete(_item.LocalPath);
         _results.HandleReply(new FileReply(FileReplyKind.Proceed, 0, StartOffset: 5));
         var (kind, body) = ReadRecord();
         Assert.Equal(RecordKind.BeginFile, kind);
@@ -143,26 +143,26 @@ public sealed class OutgoingFileWorkerTests : IDisposable
     /// </summary>
     private void ModifyFile()
     {
-        var modified = File.GetLastWriteTimeUtc(_item.Path);
-        using (var file = File.OpenHandle(_item.Path, FileMode.Open, FileAccess.Write))
+        var modified = File.GetLastWriteTimeUtc(_item.LocalPath);
+        using (var file = File.OpenHandle(_item.LocalPath, FileMode.Open, FileAccess.Write))
         {
             RandomAccess.Write(file, "changed"u8, FileSize / 2);
         }
 
-        File.SetLastWriteTimeUtc(_item.Path, modified.AddSeconds(1));
+        File.SetLastWriteTimeUtc(_item.LocalPath, modified.AddSeconds(1));
     }
 
     private (RecordKind Kind, byte[] Body) ReadRecord()
     {
-        Assert.True(_records.TryReadHeader(out var bytes));
+        Assert.True(_recordReader.TryReadHeader(out var bytes));
         Assert.True(RecordHeader.TryRead(bytes, out var header));
         if (header.Kind == RecordKind.Content)
         {
-            Assert.True(_records.TryReadContent(header.Length, _ => true));
+            Assert.True(_recordReader.TryReadContent(header.Length, _ => true));
             return (header.Kind, []);
         }
 
-        Assert.True(_records.TryReadBody(header.Length, out var body));
+        Assert.True(_recordReader.TryReadBody(header.Length, out var body));
         return (header.Kind, body.ToArray());
     }
 
@@ -196,6 +196,6 @@ public sealed class OutgoingFileWorkerTests : IDisposable
     {
         StopWorker();
         _results.ResetForNewSession();
-        (_buffer, _records, _thread) = StartWorker();
+        (_buffer, _recordReader, _thread) = StartWorker();
     }
 }

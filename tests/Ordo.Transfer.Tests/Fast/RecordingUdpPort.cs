@@ -5,7 +5,7 @@ using Ordo.Transfer.Udp;
 namespace Ordo.Transfer.Tests.Fast;
 
 /// <summary>A port that keeps what is sent instead of sending it.</summary>
-internal sealed class RecordingUdpPort() : UdpPort(Bind(new IPEndPoint(IPAddress.Loopback, 0)))
+internal sealed class RecordingUdpPort() : UdpPort(CreateBoundSocket(new IPEndPoint(IPAddress.Loopback, 0)))
 {
     public List<(Peer To, byte[] Datagram)> SentDatagrams { get; } = [];
 
@@ -22,7 +22,7 @@ internal sealed class RecordingUdpPort() : UdpPort(Bind(new IPEndPoint(IPAddress
     public override ReadOnlySpan<byte> GetReceivedDatagram(int index, out Peer from) =>
         throw new InvalidOperationException("Nothing is received.");
 
-    public override void Wait(long microseconds) { }
+    public override void WaitForDatagrams(long microseconds) { }
 
-    public override void Wake() { }
+    public override void InterruptWait() { }
 }

@@ -17,7 +17,7 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
     [InlineData(50, 100, 20)]
     public void Delivers_all_bytes_despite_loss_delay_and_reordering(int lossPercent, int roundTripMs, int jitterMs)
     {
-        var path = new NetworkPath(
+        var path = new NetworkConditions(
             TimeSpan.FromMilliseconds(roundTripMs / 2.0) + TimeSpan.FromMicroseconds(20),
             lossPercent / 100.0,
             TimeSpan.FromMilliseconds(jitterMs),
@@ -26,7 +26,7 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
         var stream = new StreamSimulation(20_000_000, path, seed: 7);
         var elapsed = stream.Run(default, SimulationTimeout) - default(Instant);
         output.WriteLine(
-            $"{stream.Size / elapsed.TotalMicroseconds:0.0} MB/s, {stream.Sender.RetransmittedBytes} sent again, rate {stream.Sender.CongestionControl.BottleneckBandwidth:0.0}, min rtt {stream.Sender.CongestionControl.MinRttUs}"
+            $"{stream.StreamLength / elapsed.TotalMicroseconds:0.0} MB/s, {stream.Sender.RetransmittedBytes} sent again, rate {stream.Sender.CongestionControl.BottleneckBandwidth:0.0}, min rtt {stream.Sender.CongestionControl.MinRttUs}"
         );
         Assert.True(stream.IsDone);
         Assert.True(stream.HasReceivedAllBytes);
@@ -37,7 +37,7 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
     [InlineData(5)]
     public void Recovers_from_an_outage_that_drops_all_packets_in_flight(int rate)
     {
-        var path = new NetworkPath(
+        var path = new NetworkConditions(
             TimeSpan.FromMilliseconds(50),
             BytesPerMicrosecond: rate,
             MaxQueuedBytes: rate * 100_000
@@ -68,7 +68,7 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
     [InlineData(4)]
     public void Does_not_stall_when_the_link_outpaces_loss_detection(int seed)
     {
-        var path = new NetworkPath(
+        var path = new NetworkConditions(
             TimeSpan.FromMilliseconds(1),
             LossProbability: 0.01,
             BytesPerMicrosecond: 1_000,
@@ -91,7 +91,7 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
     [InlineData(10_000)]
     public void Slow_pacing_does_not_busy_wait(int bytesPerSecond)
     {
-        var path = new NetworkPath(
+        var path = new NetworkConditions(
             TimeSpan.FromMilliseconds(1),
             LossProbability: 0.01,
             BytesPerMicrosecond: bytesPerSecond / 1e6,
@@ -117,7 +117,11 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
     {
         var outageDuration = TimeSpan.FromHours(3);
         var outageStart = new Instant(100_000);
-        var path = new NetworkPath(TimeSpan.FromMilliseconds(1), BytesPerMicrosecond: 100, MaxQueuedBytes: 1_000_000)
+        var path = new NetworkConditions(
+            TimeSpan.FromMilliseconds(1),
+            BytesPerMicrosecond: 100,
+            MaxQueuedBytes: 1_000_000
+        )
         {
             Outages = [(outageStart, outageStart + outageDuration)],
         };
@@ -128,7 +132,7 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
         stream.Sender.SetWriteOffset(5_000_000 + pendingBytes);
         now = stream.RunUntil(now, outageStart + outageDuration);
         Assert.Equal(5_000_000, stream.Sender.ContiguousOffset);
-        stream.Sender.SetWriteOffset(stream.Size);
+        stream.Sender.SetWriteOffset(stream.StreamLength);
         now = stream.Run(now, TimeSpan.FromSeconds(10));
         output.WriteLine($"{now}, {stream.StepCount} steps, {stream.Sender.PacketsSent} packets");
         Assert.True(stream.HasReceivedAllBytes);
@@ -146,7 +150,7 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
     public void Utilizes_a_bottleneck_link_despite_packet_loss(int lossPercent, int roundTripMs)
     {
         const double Rate = 10;
-        var path = new NetworkPath(
+        var path = new NetworkConditions(
             TimeSpan.FromMilliseconds(roundTripMs / 2.0),
             lossPercent / 100.0,
             BytesPerMicrosecond: Rate,
@@ -154,7 +158,7 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
         );
         var stream = new StreamSimulation(50_000_000, path, seed: 11);
         var elapsed = stream.Run(default, SimulationTimeout) - default(Instant);
-        var utilization = stream.Size / elapsed.TotalMicroseconds / Rate / (1 - (lossPercent / 100.0));
+        var utilization = stream.StreamLength / elapsed.TotalMicroseconds / Rate / (1 - (lossPercent / 100.0));
         output.WriteLine($"{utilization:0.00} of the link, {stream.Sender.RetransmittedBytes} sent again");
         Assert.True(stream.HasReceivedAllBytes);
         Assert.InRange(utilization, 0.7, 1);
@@ -168,7 +172,7 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
     public void Streams_share_a_bottleneck_link_fairly(int roundTripMs, double queueToBdpRatio)
     {
         const double Rate = 10;
-        var path = new NetworkPath(
+        var path = new NetworkConditions(
             TimeSpan.FromMilliseconds(roundTripMs / 2.0),
             BytesPerMicrosecond: Rate,
             MaxQueuedBytes: (long)(Rate * roundTripMs * 1000 * queueToBdpRatio)
@@ -180,9 +184,9 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
             new(400_000_000, path, seed: 1, sharedLink),
             new(400_000_000, path, seed: 2, sharedLink, default(Instant) + (2 * oneSecond)),
         ];
-        RunAll(streams, default, 22 * oneSecond);
+        RunSimulations(streams, default, 22 * oneSecond);
         var initialOffsets = Array.ConvertAll(streams, stream => stream.Sender.ContiguousOffset);
-        RunAll(streams, default(Instant) + (22 * oneSecond), 10 * oneSecond);
+        RunSimulations(streams, default(Instant) + (22 * oneSecond), 10 * oneSecond);
         var shares = streams
             .Select((stream, i) => (stream.Sender.ContiguousOffset - initialOffsets[i]) / 10e6 / Rate)
             .ToList();
@@ -194,7 +198,7 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
         Assert.InRange(shares.Sum(), 0.8, 1);
     }
 
-    private static void RunAll(StreamSimulation[] streams, Instant now, TimeSpan duration)
+    private static void RunSimulations(StreamSimulation[] streams, Instant now, TimeSpan duration)
     {
         for (
             var end = now + duration;

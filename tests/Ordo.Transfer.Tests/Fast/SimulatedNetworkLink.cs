@@ -14,7 +14,7 @@ namespace Ordo.Transfer.Tests.Fast;
 /// <param name="BytesPerMicrosecond">Bytes per microsecond that pass the narrowest link; 0 has no such limit.</param>
 /// <param name="MaxQueuedBytes">Bytes that may wait there.</param>
 /// <param name="DuplicateProbability">The part that arrives twice.</param>
-internal sealed record NetworkPath(
+internal sealed record NetworkConditions(
     TimeSpan OneWayDelay,
     double LossProbability = 0,
     TimeSpan Jitter = default,
@@ -36,7 +36,7 @@ internal sealed record NetworkPath(
 }
 
 /// <summary>One direction of a path, from a seed: takes datagrams and says when they arrive.</summary>
-internal sealed class SimulatedNetworkLink(NetworkPath path, SeededRandom random, bool isBottleneck)
+internal sealed class SimulatedNetworkLink(NetworkConditions path, SeededRandom random, bool isBottleneck)
 {
     private readonly PriorityQueue<(Action<Instant> OnArrival, Instant ArrivalTime), (long, long)> _inFlight = new();
     private Instant _busyUntil = Instant.DistantPast;

@@ -13,8 +13,8 @@ internal sealed class SpoofingProxy : IDisposable
 {
     private const long PollMicroseconds = 500;
 
-    private readonly UdpPort _senderSide = OpenPort();
-    private readonly UdpPort _receiverSide = OpenPort();
+    private readonly UdpPort _senderSidePort = OpenPort();
+    private readonly UdpPort _receiverSidePort = OpenPort();
     private readonly Peer _receiver;
     private readonly Func<DatagramHeader, byte[], byte[]?> _forgeResponse;
     private readonly Thread _thread;
@@ -31,7 +31,7 @@ internal sealed class SpoofingProxy : IDisposable
         _thread.Start();
     }
 
-    public IPEndPoint LocalEndPoint => _senderSide.LocalEndPoint;
+    public IPEndPoint LocalEndPoint => _senderSidePort.LocalEndPoint;
 
     /// <summary>A datagram of any kind that bears no seal.</summary>
     public static byte[] CreateDatagram(DatagramKind kind, ulong sessionId, params ReadOnlySpan<byte> body)
@@ -47,8 +47,8 @@ internal sealed class SpoofingProxy : IDisposable
     {
         _isStopped = true;
         _thread.Join();
-        _senderSide.Dispose();
-        _receiverSide.Dispose();
+        _senderSidePort.Dispose();
+        _receiverSidePort.Dispose();
     }
 
     private static UdpPort OpenPort() => UdpPort.Open(new IPEndPoint(IPAddress.Loopback, 0));
@@ -57,30 +57,30 @@ internal sealed class SpoofingProxy : IDisposable
     {
         while (!_isStopped)
         {
-            var (senderDatagramCount, receiverDatagramCount) = (_senderSide.Receive(), _receiverSide.Receive());
+            var (senderDatagramCount, receiverDatagramCount) = (_senderSidePort.Receive(), _receiverSidePort.Receive());
             for (var i = 0; i < senderDatagramCount; i++)
             {
-                var datagram = _senderSide.GetReceivedDatagram(i, out _sender).ToArray();
+                var datagram = _senderSidePort.GetReceivedDatagram(i, out _sender).ToArray();
                 if (DatagramHeader.TryRead(datagram, out var header) && _forgeResponse(header, datagram) is { } forged)
                 {
-                    forged.CopyTo(_senderSide.GetSendBuffer(forged.Length, _sender));
+                    forged.CopyTo(_senderSidePort.GetSendBuffer(forged.Length, _sender));
                 }
 
-                datagram.CopyTo(_receiverSide.GetSendBuffer(datagram.Length, _receiver));
+                datagram.CopyTo(_receiverSidePort.GetSendBuffer(datagram.Length, _receiver));
             }
 
-            _senderSide.Flush();
-            _receiverSide.Flush();
+            _senderSidePort.Flush();
+            _receiverSidePort.Flush();
             for (var i = 0; i < receiverDatagramCount; i++)
             {
-                var datagram = _receiverSide.GetReceivedDatagram(i, out _);
-                datagram.CopyTo(_senderSide.GetSendBuffer(datagram.Length, _sender));
+                var datagram = _receiverSidePort.GetReceivedDatagram(i, out _);
+                datagram.CopyTo(_senderSidePort.GetSendBuffer(datagram.Length, _sender));
             }
 
-            _senderSide.Flush();
+            _senderSidePort.Flush();
             if (senderDatagramCount + receiverDatagramCount == 0)
             {
-                _senderSide.Wait(PollMicroseconds);
+                _senderSidePort.WaitForDatagrams(PollMicroseconds);
             }
         }
     }

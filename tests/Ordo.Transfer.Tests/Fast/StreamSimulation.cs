@@ -17,7 +17,7 @@ internal sealed class StreamSimulation
 
     public StreamSimulation(
         long size,
-        NetworkPath path,
+        NetworkConditions path,
         ulong seed,
         SimulatedNetworkLink? sharedLink = null,
         Instant startTime = default,
@@ -27,7 +27,7 @@ internal sealed class StreamSimulation
         var random = new SeededRandom(seed);
         _forwardLink = sharedLink ?? new SimulatedNetworkLink(path, random, isBottleneck: true);
         _reverseLink = new SimulatedNetworkLink(path, random, isBottleneck: false);
-        (Size, StartTime) = (size, startTime);
+        (StreamLength, StartTime) = (size, startTime);
         Sender = new StreamSender(maxPayloadSize, WindowSize, random, startTime);
         Receiver = new StreamReceiver(WindowSize, startTime);
         Sender.SetWriteOffset(size);
@@ -36,13 +36,13 @@ internal sealed class StreamSimulation
 
     public Instant StartTime { get; }
 
-    public long Size { get; }
+    public long StreamLength { get; }
 
     public StreamSender Sender { get; }
 
     public StreamReceiver Receiver { get; }
 
-    public bool IsDone => Sender.ContiguousOffset == Size;
+    public bool IsDone => Sender.ContiguousOffset == StreamLength;
 
     public Instant NextEventTime =>
         Instant.Max(
@@ -90,7 +90,7 @@ internal sealed class StreamSimulation
         Sender.Tick(now);
         while (Sender.TryGetNextPacket(now, out var packet))
         {
-            Send(packet, now);
+            SendPacket(packet, now);
         }
 
         Assert.True(Sender.Deadline > now, $"the sender spins at {now}");
@@ -113,13 +113,13 @@ internal sealed class StreamSimulation
         Assert.True(Receiver.Deadline > now, $"the receiver spins at {now}");
     }
 
-    private void Send(OutgoingPacket packet, Instant now) =>
+    private void SendPacket(OutgoingPacket packet, Instant now) =>
         _forwardLink.Send(
             packet.Size + PacketOverhead,
             arrivalTime =>
             {
                 if (
-                    Receiver.Receive(
+                    Receiver.HandlePacket(
                         packet.PacketNumber,
                         new DataFrame(packet.LeastUnacked, AckedReplyCount: 0, packet.AckImmediately, packet.Offset),
                         packet.Size,

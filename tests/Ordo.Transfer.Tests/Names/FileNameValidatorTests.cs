@@ -61,9 +61,9 @@ public sealed class FileNameValidatorTests
     [Fact]
     public void Limits_the_name_length_in_utf8_bytes()
     {
-        Assert.Null(FileNameValidator.Validate(new string('x', FileNameValidator.MaxBytes)));
-        Assert.NotNull(FileNameValidator.Validate(new string('x', FileNameValidator.MaxBytes + 1)));
-        Assert.Null(FileNameValidator.Validate(new string('ж', FileNameValidator.MaxBytes / 2)));
-        Assert.NotNull(FileNameValidator.Validate(new string('ж', (FileNameValidator.MaxBytes / 2) + 1)));
+        Assert.Null(FileNameValidator.Validate(new string('x', FileNameValidator.MaxNameBytes)));
+        Assert.NotNull(FileNameValidator.Validate(new string('x', FileNameValidator.MaxNameBytes + 1)));
+        Assert.Null(FileNameValidator.Validate(new string('ж', FileNameValidator.MaxNameBytes / 2)));
+        Assert.NotNull(FileNameValidator.Validate(new string('ж', (FileNameValidator.MaxNameBytes / 2) + 1)));
     }
 }

@@ -18,7 +18,7 @@ public sealed class ReceiverReporterTests
     private readonly List<string> _errors = [];
 
     [Fact]
-    public void Classic_transfer_prints_the_published_lines_in_one_write_per_event()
+    public void Classic_transfer_prints_the_specified_lines_in_one_write_per_event()
     {
         var reporter = new TextReceiverReporter(_output.Add, _errors.Add);
         var start = new ClassicStartMessage(0, "a", 5, SupportsFastMode: false);
@@ -87,8 +87,8 @@ public sealed class ReceiverReporterTests
     [Fact]
     public void Drop_notice_states_the_number_of_dropped_lines()
     {
-        Assert.Equal("""{"event":"lines-dropped","lines":7}""", JsonReceiverReporter.FormatDropNotice(7));
-        Assert.Contains("7 lines", TextReceiverReporter.FormatDropNotice(7), StringComparison.Ordinal);
+        Assert.Equal("""{"event":"lines-dropped","lines":7}""", JsonReceiverReporter.FormatDroppedLinesNotice(7));
+        Assert.Contains("7 lines", TextReceiverReporter.FormatDroppedLinesNotice(7), StringComparison.Ordinal);
     }
 
     private static string ClientAddress => Client.FormatAddress();

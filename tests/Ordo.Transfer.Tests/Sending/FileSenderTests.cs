@@ -29,7 +29,13 @@ public sealed class FileSenderTests : IDisposable
         using var receiver = new FastReceiverFixture(_directories.Destination);
         Assert.Contains(
             "'missing'",
-            GetFailureMessage(receiver.LocalEndPoint, isClassic: false, MissingItem, CreateItem("a"), CreateItem("b")),
+            GetFailureMessage(
+                receiver.LocalEndPoint,
+                isClassic: false,
+                MissingFileItem,
+                CreateItem("a"),
+                CreateItem("b")
+            ),
             StringComparison.Ordinal
         );
         Assert.Equal([FormatStoredLine("a"), FormatStoredLine("b")], GetOutputLines());
@@ -47,11 +53,11 @@ public sealed class FileSenderTests : IDisposable
             GetFailureMessage(
                 receiver.LocalEndPoint,
                 isClassic,
-                MissingItem,
+                MissingFileItem,
                 CreateItem("a"),
-                MissingItem with
+                MissingFileItem with
                 {
-                    Name = "too",
+                    RemoteName = "too",
                 },
                 CreateItem("b")
             )
@@ -70,7 +76,7 @@ public sealed class FileSenderTests : IDisposable
         using var output = new CancelOnLineWriter(isClassic ? "File transmitted successfuly" : "", stop);
         var large = new SendItem(_directories.CreateRandomFile("large", 5_000_000), "large");
         var failure = Assert.Throws<CommandException>(() =>
-            Run(receiver.LocalEndPoint, isClassic, output, stop.Token, CreateItem("a"), large)
+            RunSender(receiver.LocalEndPoint, isClassic, output, stop.Token, CreateItem("a"), large)
         );
         Assert.Equal(
             $"stopped; {(isClassic ? 1 : 0)} of 2 files are stored, send the same again to go on.",
@@ -85,7 +91,7 @@ public sealed class FileSenderTests : IDisposable
         using var receiver = new FastReceiverFixture(_directories.Destination);
         Assert.Equal(
             "there is no file 'missing'.",
-            GetFailureMessage(receiver.LocalEndPoint, isClassic: false, MissingItem)
+            GetFailureMessage(receiver.LocalEndPoint, isClassic: false, MissingFileItem)
         );
         Assert.Empty(GetOutputLines());
     }
@@ -112,7 +118,7 @@ public sealed class FileSenderTests : IDisposable
     public void Stops_after_the_first_file_if_the_receiver_never_responds()
     {
         Assert.Contains(
-            $"'{CreateItem("a").Path}' is not sent",
+            $"'{CreateItem("a").LocalPath}' is not sent",
             GetFailureMessage(new IPEndPoint(IPAddress.Loopback, 9), isClassic: true, CreateItem("a"), CreateItem("b")),
             StringComparison.Ordinal
         );
@@ -126,7 +132,7 @@ public sealed class FileSenderTests : IDisposable
         );
         var large = new SendItem(_directories.CreateRandomFile("large", 1_001), "large");
         Assert.Contains(
-            "'" + large.Path + "' is not sent",
+            "'" + large.LocalPath + "' is not sent",
             GetFailureMessage(receiver.LocalEndPoint, isClassic: true, CreateItem("a"), large, CreateItem("b")),
             StringComparison.Ordinal
         );
@@ -137,10 +143,10 @@ public sealed class FileSenderTests : IDisposable
     public void Overlong_classic_name_works_in_fast_mode_and_fails_in_classic_mode()
     {
         var component = new string('n', 200);
-        var item = CreateItem("a") with { Name = $"{component}/{component}/{component}" };
+        var item = CreateItem("a") with { RemoteName = $"{component}/{component}/{component}" };
         using var receiver = new FastReceiverFixture(_directories.Destination);
-        Run(receiver.LocalEndPoint, isClassic: false, item);
-        _directories.AssertSameContent("a", item.Name);
+        RunSender(receiver.LocalEndPoint, isClassic: false, item);
+        _directories.AssertSameContent("a", item.RemoteName);
         Assert.Contains(
             "too long a name for the classic protocol",
             GetFailureMessage(receiver.LocalEndPoint, isClassic: true, item),
@@ -148,7 +154,7 @@ public sealed class FileSenderTests : IDisposable
         );
     }
 
-    private static SendItem MissingItem { get; } = new("missing", "missing");
+    private static SendItem MissingFileItem { get; } = new("missing", "missing");
 
     private SendItem CreateItem(string path)
     {
@@ -163,12 +169,12 @@ public sealed class FileSenderTests : IDisposable
         _output.ToString().Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries);
 
     private string GetFailureMessage(IPEndPoint to, bool isClassic, params SendItem[] items) =>
-        Assert.ThrowsAny<CommandException>(() => Run(to, isClassic, items)).Message;
+        Assert.ThrowsAny<CommandException>(() => RunSender(to, isClassic, items)).Message;
 
-    private void Run(IPEndPoint to, bool isClassic, params SendItem[] items) =>
-        Run(to, isClassic, _output, TestContext.Current.CancellationToken, items);
+    private void RunSender(IPEndPoint to, bool isClassic, params SendItem[] items) =>
+        RunSender(to, isClassic, _output, TestContext.Current.CancellationToken, items);
 
-    private static void Run(
+    private static void RunSender(
         IPEndPoint to,
         bool isClassic,
         TextWriter output,

@@ -6,9 +6,9 @@ namespace Ordo.Transfer.Tests.Sending;
 
 public sealed class SendItemCollectorTests : IDisposable
 {
-    private readonly TemporaryFolder _source = new();
+    private readonly TemporaryFolder _sourceFolder = new();
 
-    public void Dispose() => _source.Dispose();
+    public void Dispose() => _sourceFolder.Dispose();
 
     [Fact]
     public void Lists_folder_files_sorted_and_prefixed_with_the_folder_name()
@@ -16,11 +16,11 @@ public sealed class SendItemCollectorTests : IDisposable
         var folder = CreateFolder("music", "b", "a", "deep/c");
         Assert.Equal(
             ["music/a", "music/b", "music/deep/c"],
-            SendItemCollector.FromArguments([folder], all: true).Select(item => item.Name)
+            SendItemCollector.FromArguments([folder], all: true).Select(item => item.RemoteName)
         );
         Assert.Equal(
             ["other/a", "other/b", "other/deep/c"],
-            SendItemCollector.FromArguments([folder, "other"], all: false).Select(item => item.Name)
+            SendItemCollector.FromArguments([folder, "other"], all: false).Select(item => item.RemoteName)
         );
     }
 
@@ -29,10 +29,10 @@ public sealed class SendItemCollectorTests : IDisposable
     [InlineData(false)]
     public void Rejects_a_folder_without_files(bool all)
     {
-        Directory.CreateDirectory(_source["empty/in/it"]);
+        Directory.CreateDirectory(_sourceFolder["empty/in/it"]);
         Assert.Equal(
-            $"there is no file in '{_source["empty"]}': put one there, or leave the folder out.",
-            GetFailureMessage([_source["empty"]], all)
+            $"there is no file in '{_sourceFolder["empty"]}': put one there, or leave the folder out.",
+            GetFailureMessage([_sourceFolder["empty"]], all)
         );
     }
 
@@ -55,17 +55,20 @@ public sealed class SendItemCollectorTests : IDisposable
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "the type of a file is asked of Linux");
         var folder = CreateFolder("mixed", "file");
-        File.CreateSymbolicLink(_source["mixed/link"], _source["mixed/file"]);
+        File.CreateSymbolicLink(_sourceFolder["mixed/link"], _sourceFolder["mixed/file"]);
         using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        socket.Bind(new UnixDomainSocketEndPoint(_source["mixed/socket"]));
-        Assert.Equal(["mixed/file"], SendItemCollector.FromArguments([folder], all: true).Select(item => item.Name));
+        socket.Bind(new UnixDomainSocketEndPoint(_sourceFolder["mixed/socket"]));
         Assert.Equal(
-            _source["mixed/link"],
-            Assert.Single(SendItemCollector.FromArguments([_source["mixed/link"]], all: false)).Path
+            ["mixed/file"],
+            SendItemCollector.FromArguments([folder], all: true).Select(item => item.RemoteName)
+        );
+        Assert.Equal(
+            _sourceFolder["mixed/link"],
+            Assert.Single(SendItemCollector.FromArguments([_sourceFolder["mixed/link"]], all: false)).LocalPath
         );
         Assert.StartsWith(
-            $"'{_source["mixed/socket"]}' is no regular file",
-            GetFailureMessage([_source["mixed/socket"]], all: false),
+            $"'{_sourceFolder["mixed/socket"]}' is no regular file",
+            GetFailureMessage([_sourceFolder["mixed/socket"]], all: false),
             StringComparison.Ordinal
         );
         Assert.StartsWith(
@@ -79,7 +82,10 @@ public sealed class SendItemCollectorTests : IDisposable
     public void Rejects_a_missing_file()
     {
         Assert.Equal("there is no file ''.", GetFailureMessage([""], all: false));
-        Assert.Equal($"there is no file '{_source["missing"]}'.", GetFailureMessage([_source["missing"]], all: true));
+        Assert.Equal(
+            $"there is no file '{_sourceFolder["missing"]}'.",
+            GetFailureMessage([_sourceFolder["missing"]], all: true)
+        );
     }
 
     [Fact]
@@ -98,12 +104,12 @@ public sealed class SendItemCollectorTests : IDisposable
     {
         foreach (var file in files)
         {
-            var path = _source[$"{folder}/{file}"];
+            var path = _sourceFolder[$"{folder}/{file}"];
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
             File.WriteAllText(path, file);
         }
 
-        return _source[folder];
+        return _sourceFolder[folder];
     }
 
     [Fact]

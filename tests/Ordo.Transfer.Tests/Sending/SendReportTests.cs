@@ -25,16 +25,16 @@ public sealed class SendReportTests : IDisposable
     public void Reports_only_stored_files_when_a_session_is_interrupted()
     {
         _results.HandleReply(new FileReply(FileReplyKind.Stored, 0));
-        _results.HandleReply(new FileReply(FileReplyKind.Stored, 2, Text: ".1"));
+        _results.HandleReply(new FileReply(FileReplyKind.Stored, 2, NameSuffixOrReason: ".1"));
         var report = ReportResults(json: false);
         Assert.Equal(["'here/a' is stored as 'a'.", "'here/c' is stored as 'c.1'."], GetOutputLines());
-        report.Complete();
+        report.ReportErrorsAndThrowIfAny();
     }
 
     [Fact]
     public void Reports_the_offered_size_even_if_the_file_no_longer_exists()
     {
-        _results.SetSize(1, 42);
+        _results.SetFileSize(1, 42);
         _results.HandleReply(new FileReply(FileReplyKind.Stored, 1));
         ReportResults(json: true);
         Assert.StartsWith(
@@ -45,14 +45,18 @@ public sealed class SendReportTests : IDisposable
     }
 
     [Fact]
-    public void Complete_throws_the_last_error()
+    public void Final_error_report_throws_the_last_error()
     {
-        _results.HandleReply(new FileReply(FileReplyKind.Rejected, 0, Text: "too large"));
+        _results.HandleReply(new FileReply(FileReplyKind.Rejected, 0, NameSuffixOrReason: "too large"));
         _results.HandleReply(new FileReply(FileReplyKind.Stored, 1));
         _results.HandleReply(new FileReply(FileReplyKind.SessionEnded, 0));
         var report = ReportResults(json: false);
         Assert.Equal("'here/b' is stored as 'b'.", Assert.Single(GetOutputLines()));
-        Assert.Contains("'here/c'", Assert.Throws<CommandException>(report.Complete).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "'here/c'",
+            Assert.Throws<CommandException>(report.ReportErrorsAndThrowIfAny).Message,
+            StringComparison.Ordinal
+        );
     }
 
     private SendReport ReportResults(bool json)

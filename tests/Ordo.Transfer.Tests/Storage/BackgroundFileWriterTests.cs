@@ -21,10 +21,10 @@ public sealed class BackgroundFileWriterTests : IDisposable
         using var writer = new BackgroundFileWriter(Inbox.Open(new InboxOptions(_directory.Path)), () =>
             _resultAvailable.Release()
         );
-        Assert.True(writer.TryBegin(1, "a"));
+        Assert.True(writer.TryBeginFile(1, "a"));
         Assert.True(writer.TryWrite(1, "ab"u8));
         Assert.True(writer.TryWrite(1, "c"u8));
-        writer.Finish(1, "a");
+        writer.FinishFile(1, "a");
         Assert.Equal(new FileWriteResult(1, "a", null), await WaitForResultAsync(writer));
         Assert.Equal("abc", File.ReadAllText(_directory["a"]));
     }
@@ -38,12 +38,12 @@ public sealed class BackgroundFileWriterTests : IDisposable
             )
         )
         {
-            Assert.True(writer.TryBegin(1, "a"));
-            Assert.True(writer.TryBegin(2, "b"));
+            Assert.True(writer.TryBeginFile(1, "a"));
+            Assert.True(writer.TryBeginFile(2, "b"));
             writer.TryWrite(2, "x"u8);
-            Assert.True(writer.TryBegin(3, "c"));
+            Assert.True(writer.TryBeginFile(3, "c"));
             writer.TryWrite(3, "x"u8);
-            writer.Discard(3);
+            writer.DiscardFile(3);
         }
 
         Assert.Empty(_directory.EntryNames);
@@ -56,16 +56,16 @@ public sealed class BackgroundFileWriterTests : IDisposable
             _resultAvailable.Release()
         );
         Directory.Delete(_directory["gone"]);
-        Assert.True(writer.TryBegin(1, "a"));
+        Assert.True(writer.TryBeginFile(1, "a"));
         writer.TryWrite(1, "x"u8);
         writer.TryWrite(1, "y"u8);
-        writer.Finish(1, "a");
+        writer.FinishFile(1, "a");
         var failed = await WaitForResultAsync(writer);
         Assert.Equal((1L, null), (failed.SessionId, failed.Name));
         Assert.NotNull(failed.Error);
         Directory.CreateDirectory(_directory["gone"]);
-        Assert.True(writer.TryBegin(2, "b"));
-        writer.Finish(2, "b");
+        Assert.True(writer.TryBeginFile(2, "b"));
+        writer.FinishFile(2, "b");
         Assert.Equal(new FileWriteResult(2, "b", null), await WaitForResultAsync(writer));
     }
 
@@ -88,10 +88,10 @@ public sealed class BackgroundFileWriterTests : IDisposable
             File.SetLastWriteTimeUtc(_directory[name], DateTime.UtcNow - age);
         }
 
-        Assert.True(writer.TryBegin(1, "a"));
+        Assert.True(writer.TryBeginFile(1, "a"));
         Assert.True(writer.TryWrite(1, "x"u8));
         writer.RemoveStalePartialFiles();
-        writer.Finish(1, "a");
+        writer.FinishFile(1, "a");
         Assert.Equal(new FileWriteResult(1, "a", null), await WaitForResultAsync(writer));
         Assert.Equal([".young.1.ordo-part", "a", "old"], _directory.EntryNames.Order(StringComparer.Ordinal));
     }
@@ -100,7 +100,7 @@ public sealed class BackgroundFileWriterTests : IDisposable
     public void Keeps_a_stale_partial_file_while_it_is_open()
     {
         var inbox = Inbox.Open(new InboxOptions(_directory.Path));
-        using (var partial = inbox.CreatePartial("a", "1"))
+        using (var partial = inbox.CreatePartialFile("a", "1"))
         {
             inbox.RemoveStalePartialFiles(DateTime.UtcNow + InboxOptions.StalePartialFileAge);
             Assert.True(File.Exists(partial.FullPath));
@@ -115,12 +115,12 @@ public sealed class BackgroundFileWriterTests : IDisposable
     {
         using var resumeWriter = new ManualResetEventSlim();
         using var writer = new BackgroundFileWriter(Inbox.Open(new InboxOptions(_directory.Path)), resumeWriter.Wait);
-        Assert.True(writer.TryBegin(0, "first"));
-        writer.Finish(0, "first"); // The thread goes no further than to answer for it.
+        Assert.True(writer.TryBeginFile(0, "first"));
+        writer.FinishFile(0, "first"); // The thread goes no further than to answer for it.
         var nextSessionId = 1L;
-        while (writer.TryBegin(nextSessionId, "a"))
+        while (writer.TryBeginFile(nextSessionId, "a"))
         {
-            writer.Discard(nextSessionId++);
+            writer.DiscardFile(nextSessionId++);
         }
 
         Assert.InRange(
@@ -147,16 +147,16 @@ public sealed class BackgroundFileWriterTests : IDisposable
             using var writer = new BackgroundFileWriter(Inbox.Open(new InboxOptions(_directory.Path)), () =>
                 _resultAvailable.Release()
             );
-            Assert.True(writer.TryBegin(1, "a"));
+            Assert.True(writer.TryBeginFile(1, "a"));
             writer.TryWrite(1, new byte[2 << 20]);
-            writer.Finish(1, "a");
+            writer.FinishFile(1, "a");
             var result = await WaitForResultAsync(writer);
             Assert.Null(result.Name);
             Assert.Contains("space", result.Error, StringComparison.OrdinalIgnoreCase);
             Assert.Empty(_directory.EntryNames);
-            Assert.True(writer.TryBegin(2, "b"));
+            Assert.True(writer.TryBeginFile(2, "b"));
             writer.TryWrite(2, new byte[1 << 10]);
-            writer.Finish(2, "b");
+            writer.FinishFile(2, "b");
             Assert.Equal("b", (await WaitForResultAsync(writer)).Name);
         }
         finally

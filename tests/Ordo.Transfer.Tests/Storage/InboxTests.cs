@@ -27,10 +27,10 @@ public sealed class InboxTests : IDisposable
     public void File_stays_hidden_until_it_is_published()
     {
         var inbox = OpenInbox();
-        using var partial = inbox.CreatePartial("a.txt", "0123");
+        using var partial = inbox.CreatePartialFile("a.txt", "0123");
         partial.Write(0, "abc"u8);
         Assert.Equal([".a.txt.0123.ordo-part"], _directory.EntryNames);
-        Assert.Equal("a.txt", inbox.Publish(partial, "a.txt"));
+        Assert.Equal("a.txt", inbox.PublishFile(partial, "a.txt"));
         Assert.Equal(["a.txt"], _directory.EntryNames);
         Assert.Equal("abc", File.ReadAllText(_directory["a.txt"]));
     }
@@ -42,8 +42,8 @@ public sealed class InboxTests : IDisposable
         File.WriteAllText(_directory["a"], "old");
         Directory.CreateDirectory(_directory["a.1"]);
         File.CreateSymbolicLink(_directory["a.2"], "nowhere");
-        Assert.Equal("a.3", Publish(inbox, "a"));
-        Assert.Equal("a.4", Publish(inbox, "a"));
+        Assert.Equal("a.3", CreateAndPublishFile(inbox, "a"));
+        Assert.Equal("a.4", CreateAndPublishFile(inbox, "a"));
         Assert.Equal("old", File.ReadAllText(_directory["a"]));
     }
 
@@ -53,8 +53,8 @@ public sealed class InboxTests : IDisposable
         var inbox = OpenInbox(new InboxOptions(_directory.Path) { Overwrite = true, Fsync = true });
         File.WriteAllText(_directory["a"], "old");
         Directory.CreateDirectory(_directory["b"]);
-        Assert.Equal("a", Publish(inbox, "a"));
-        Assert.Equal("b.1", Publish(inbox, "b"));
+        Assert.Equal("a", CreateAndPublishFile(inbox, "a"));
+        Assert.Equal("b.1", CreateAndPublishFile(inbox, "b"));
         Assert.Equal("new", File.ReadAllText(_directory["a"]));
     }
 
@@ -65,10 +65,10 @@ public sealed class InboxTests : IDisposable
         File.WriteAllText(outside["secret"], "secret");
         File.CreateSymbolicLink(_directory["a"], outside["secret"]);
         Directory.CreateSymbolicLink(_directory["folder"], outside.Path);
-        Assert.Equal("a.1", Publish(OpenInbox(), "a"));
+        Assert.Equal("a.1", CreateAndPublishFile(OpenInbox(), "a"));
         var overwritingInbox = OpenInbox(new InboxOptions(_directory.Path) { Overwrite = true });
-        Assert.Equal("a", Publish(overwritingInbox, "a"));
-        Assert.Throws<IOException>(() => Publish(overwritingInbox, "folder", "b"));
+        Assert.Equal("a", CreateAndPublishFile(overwritingInbox, "a"));
+        Assert.Throws<IOException>(() => CreateAndPublishFile(overwritingInbox, "folder", "b"));
         Assert.Equal("secret", File.ReadAllText(outside["secret"]));
         Assert.Equal(["secret"], outside.EntryNames);
     }
@@ -76,7 +76,7 @@ public sealed class InboxTests : IDisposable
     [Fact]
     public void Creates_subfolders()
     {
-        Assert.Equal(Path.Combine("x", "y", "a"), Publish(OpenInbox(), "x", "y", "a"));
+        Assert.Equal(Path.Combine("x", "y", "a"), CreateAndPublishFile(OpenInbox(), "x", "y", "a"));
         Assert.Equal("new", File.ReadAllText(_directory["x/y/a"]));
     }
 
@@ -85,7 +85,9 @@ public sealed class InboxTests : IDisposable
     {
         var inbox = OpenInbox();
         var names = new System.Collections.Concurrent.ConcurrentBag<string>();
-        Parallel.For(0, 40, new ParallelOptions { MaxDegreeOfParallelism = 8 }, _ => names.Add(Publish(inbox, "a")));
+        Parallel.For(0, 40, new ParallelOptions { MaxDegreeOfParallelism = 8 }, _ =>
+            names.Add(CreateAndPublishFile(inbox, "a"))
+        );
         Assert.Equal(40, names.Distinct(StringComparer.Ordinal).Count());
         Assert.Equal(names.Order(StringComparer.Ordinal), _directory.EntryNames);
     }
@@ -95,8 +97,8 @@ public sealed class InboxTests : IDisposable
     {
         var inbox = OpenInbox();
         var name = new string('ж', 125);
-        Assert.Equal(name, Publish(inbox, name));
-        Assert.Equal($"{name}.1", Publish(inbox, name));
+        Assert.Equal(name, CreateAndPublishFile(inbox, name));
+        Assert.Equal($"{name}.1", CreateAndPublishFile(inbox, name));
     }
 
     [Fact]
@@ -121,26 +123,26 @@ public sealed class InboxTests : IDisposable
     public void Existing_partial_file_can_be_resumed_but_not_recreated()
     {
         var inbox = OpenInbox();
-        using (var partial = inbox.CreatePartial("a", "77"))
+        using (var partial = inbox.CreatePartialFile("a", "77"))
         {
             partial.Write(0, "abc"u8);
         }
 
-        Assert.Throws<IOException>(() => inbox.CreatePartial("a", "77"));
-        using var resumed = inbox.TryResumePartial("a", "77");
+        Assert.Throws<IOException>(() => inbox.CreatePartialFile("a", "77"));
+        using var resumed = inbox.TryOpenOrCreatePartialFile("a", "77");
         Assert.Equal(3, resumed!.Length);
     }
 
     [Fact]
     public void Cannot_resume_a_partial_file_locked_by_another_receiver()
     {
-        using (var partial = OpenInbox().TryResumePartial("a", "77"))
+        using (var partial = OpenInbox().TryOpenOrCreatePartialFile("a", "77"))
         {
             Assert.NotNull(partial);
-            Assert.Null(OpenInbox().TryResumePartial("a", "77"));
+            Assert.Null(OpenInbox().TryOpenOrCreatePartialFile("a", "77"));
         }
 
-        using var reopened = OpenInbox().TryResumePartial("a", "77");
+        using var reopened = OpenInbox().TryOpenOrCreatePartialFile("a", "77");
         Assert.NotNull(reopened);
     }
 
@@ -163,7 +165,7 @@ public sealed class InboxTests : IDisposable
     public void Offset_beyond_the_file_system_limit_throws_IOException()
     {
         const long OversizedOffset = 1L << 60;
-        using var partial = OpenInbox().CreatePartial("a", "77");
+        using var partial = OpenInbox().CreatePartialFile("a", "77");
         Prerequisite.Require(
             Record.Exception(() => RandomAccess.Write(partial.Handle, "x"u8, OversizedOffset))
                 is ArgumentOutOfRangeException,
@@ -200,7 +202,7 @@ public sealed class InboxTests : IDisposable
     {
         var flushed = new List<string>();
         var inbox = OpenInbox(new InboxOptions(_directory.Path) { Fsync = true, FlushFolder = flushed.Add });
-        Publish(inbox, "x", "y", "a");
+        CreateAndPublishFile(inbox, "x", "y", "a");
         Assert.Equal([_directory.Path, _directory["x"], _directory["x/y"]], flushed);
     }
 
@@ -208,34 +210,34 @@ public sealed class InboxTests : IDisposable
     public void Reservation_respects_the_max_file_size_and_free_space()
     {
         var inbox = OpenInbox(new InboxOptions(_directory.Path) { MaxFileSize = 100 });
-        Assert.True(inbox.TryReserve(100, out _));
-        Assert.False(inbox.TryReserve(101, out var sizeError));
+        Assert.True(inbox.TryReserveDiskSpace(100, out _));
+        Assert.False(inbox.TryReserveDiskSpace(101, out var sizeError));
         Assert.Equal("it has 101 bytes, allowed are 100", sizeError);
 
         var freeSpace = new DriveInfo(_directory.Path).AvailableFreeSpace;
         var noMarginInbox = OpenInbox(new InboxOptions(_directory.Path) { MinFreeSpace = 0 });
-        Assert.True(noMarginInbox.TryReserve(freeSpace / 2, out var error), error);
-        Assert.False(noMarginInbox.TryReserve(freeSpace, out error));
+        Assert.True(noMarginInbox.TryReserveDiskSpace(freeSpace / 2, out var error), error);
+        Assert.False(noMarginInbox.TryReserveDiskSpace(freeSpace, out error));
         Assert.Contains("the disk has no room", error, StringComparison.Ordinal);
-        noMarginInbox.Release(freeSpace / 2);
-        Assert.True(noMarginInbox.TryReserve(freeSpace / 2, out error), error);
+        noMarginInbox.ReleaseDiskSpace(freeSpace / 2);
+        Assert.True(noMarginInbox.TryReserveDiskSpace(freeSpace / 2, out error), error);
     }
 
     private Inbox OpenInbox(InboxOptions? options = null) => Inbox.Open(options ?? new InboxOptions(_directory.Path));
 
-    private static string Publish(Inbox inbox, params string[] components)
+    private static string CreateAndPublishFile(Inbox inbox, params string[] components)
     {
-        using var partial = inbox.CreatePartial(components[^1], Guid.NewGuid().ToString("N"));
+        using var partial = inbox.CreatePartialFile(components[^1], Guid.NewGuid().ToString("N"));
         partial.Write(0, "new"u8);
-        return inbox.Publish(partial, components);
+        return inbox.PublishFile(partial, components);
     }
 
     [Fact]
     public void Reservation_does_not_overflow_and_excludes_existing_bytes()
     {
         var inbox = OpenInbox();
-        Assert.True(inbox.TryReserve(1, out _));
-        Assert.False(inbox.TryReserve(long.MaxValue, out _));
+        Assert.True(inbox.TryReserveDiskSpace(1, out _));
+        Assert.False(inbox.TryReserveDiskSpace(long.MaxValue, out _));
         Assert.True(inbox.DiskSpace.TryReserve(long.MaxValue, existingBytes: long.MaxValue - 1, out _, out _));
     }
 

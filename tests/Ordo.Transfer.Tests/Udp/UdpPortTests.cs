@@ -8,7 +8,7 @@ namespace Ordo.Transfer.Tests.Udp;
 /// <summary>Both kinds of port, over the loopback.</summary>
 public sealed class UdpPortTests
 {
-    private static readonly IPEndPoint AnyPort = new(IPAddress.Loopback, 0);
+    private static readonly IPEndPoint AnyLoopbackEndPoint = new(IPAddress.Loopback, 0);
 
     public static TheoryData<bool, bool> BatchingCombinations =>
         OperatingSystem.IsLinux() ? [(true, true), (true, false), (false, true), (false, false)] : [(false, false)];
@@ -17,8 +17,8 @@ public sealed class UdpPortTests
     [MemberData(nameof(BatchingCombinations))]
     public void Datagrams_of_various_sizes_arrive_intact(bool isBatchedSender, bool isBatchedReceiver)
     {
-        using var sender = Open(isBatchedSender, AnyPort);
-        using var receiver = Open(isBatchedReceiver, AnyPort);
+        using var sender = OpenPort(isBatchedSender, AnyLoopbackEndPoint);
+        using var receiver = OpenPort(isBatchedReceiver, AnyLoopbackEndPoint);
         int[] sizes = [1, 1400, 1400, 1400, 700, 1400, 1400, 65_507, 8_952, 1_452, 1_232, 1_232, 3];
         foreach (var (index, size) in sizes.Index())
         {
@@ -28,7 +28,7 @@ public sealed class UdpPortTests
         sender.Flush();
         Assert.Equal(
             sizes.Index().Select(entry => (entry.Item, (byte)entry.Index, sender.LocalEndPoint.ToPeer())),
-            Receive(receiver, sizes.Length)
+            ReceiveDatagrams(receiver, sizes.Length)
         );
     }
 
@@ -41,32 +41,34 @@ public sealed class UdpPortTests
         using var receiver = UdpPort.Open(new IPEndPoint(IPAddress.IPv6Loopback, 0));
         sender.GetSendBuffer(5, receiver.LocalEndPoint.ToPeer()).Fill(7);
         sender.Flush();
-        Assert.Equal([(5, (byte)7, sender.LocalEndPoint.ToPeer())], Receive(receiver, 1));
+        Assert.Equal([(5, (byte)7, sender.LocalEndPoint.ToPeer())], ReceiveDatagrams(receiver, 1));
     }
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Wake_ends_a_current_or_subsequent_wait(bool isBatched)
+    public void InterruptWait_ends_a_current_or_subsequent_wait(bool isBatched)
     {
-        using var port = Open(isBatched && OperatingSystem.IsLinux(), AnyPort);
-        port.Wake();
-        port.Wait(-1);
-        var waiter = new Thread(() => port.Wait(-1));
+        using var port = OpenPort(isBatched && OperatingSystem.IsLinux(), AnyLoopbackEndPoint);
+        port.InterruptWait();
+        port.WaitForDatagrams(-1);
+        var waiter = new Thread(() => port.WaitForDatagrams(-1));
         waiter.Start();
-        port.Wake();
+        port.InterruptWait();
         waiter.Join();
     }
 
-    private static UdpPort Open(bool isBatched, IPEndPoint local) =>
-        isBatched ? new LinuxUdpPort(UdpPort.Bind(local)) : new PortableUdpPort(UdpPort.Bind(local));
+    private static UdpPort OpenPort(bool isBatched, IPEndPoint local) =>
+        isBatched
+            ? new LinuxUdpPort(UdpPort.CreateBoundSocket(local))
+            : new PortableUdpPort(UdpPort.CreateBoundSocket(local));
 
-    private static List<(int Size, byte FirstByte, Peer From)> Receive(UdpPort port, int count)
+    private static List<(int Size, byte FirstByte, Peer From)> ReceiveDatagrams(UdpPort port, int count)
     {
         var received = new List<(int, byte, Peer)>();
         while (received.Count < count)
         {
-            port.Wait(10_000_000);
+            port.WaitForDatagrams(10_000_000);
             var batchSize = port.Receive();
             Assert.True(batchSize > 0, $"only {received.Count} datagrams came");
             for (var i = 0; i < batchSize; i++)

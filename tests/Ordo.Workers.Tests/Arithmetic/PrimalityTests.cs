@@ -12,7 +12,7 @@ public sealed class PrimalityTests
     /// The first twelve primes as bases are proven up to 3.18 · 10²³ (Sorenson and Webster 2015): another proven set
     /// beside the one in use.
     /// </summary>
-    private static readonly ulong[] ReferenceBases = [2, 3, 5, 7, 11, 13, 17, 19, 23, 29, 31, 37];
+    private static readonly ulong[] ReferenceMillerRabinBases = [2, 3, 5, 7, 11, 13, 17, 19, 23, 29, 31, 37];
 
     private static Arbitrary<ulong> ArbitraryNumbers { get; } =
         Gen.Choose(0, int.MaxValue)
@@ -20,7 +20,7 @@ public sealed class PrimalityTests
             .Select(halves => ((ulong)halves.Item1 << 33) ^ (ulong)halves.Item2)
             .ToArbitrary();
 
-    public static TheoryData<string, bool> KnownNumbers =>
+    public static TheoryData<string, bool> KnownPrimalityCases =>
         new()
         {
             { "-9223372036854775808", false },
@@ -54,7 +54,7 @@ public sealed class PrimalityTests
         };
 
     [Theory]
-    [MemberData(nameof(KnownNumbers))]
+    [MemberData(nameof(KnownPrimalityCases))]
     public void Classifies_known_primes_and_non_primes(string text, bool isPrime)
     {
         var number = BigInteger.Parse(text);
@@ -104,7 +104,7 @@ public sealed class PrimalityTests
                         var isPrime = Primality.IsPrime(number);
                         return number < 41
                             || (
-                                isPrime == MillerRabin.PassesAllBases(number, ReferenceBases)
+                                isPrime == MillerRabin.PassesAllBases(number, ReferenceMillerRabinBases)
                                 && isPrime == BailliePsw.IsProbablePrime(number, NeverStop)
                             );
                     }))
@@ -133,7 +133,7 @@ public sealed class PrimalityTests
     }
 
     [Fact]
-    public void Test_of_a_large_number_can_be_stopped_at_every_step()
+    public void Primality_test_of_a_large_number_can_be_canceled_at_every_step()
     {
         var number = (BigInteger.One << 127) - 1;
         var stopChecks = 0;

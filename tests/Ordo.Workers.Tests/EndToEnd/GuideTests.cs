@@ -7,7 +7,7 @@ namespace Ordo.Workers.Tests.EndToEnd;
 [Tier(TestTier.Integration)]
 public sealed partial class GuideTests : IAsyncLifetime
 {
-    private readonly Dictionary<string, string> _ports = [];
+    private readonly Dictionary<string, string> _portSubstitutions = [];
     private readonly List<TestProcess> _servers = [];
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
@@ -21,19 +21,19 @@ public sealed partial class GuideTests : IAsyncLifetime
     }
 
     [Fact]
-    public Task Prime_server_guide_commands_print_the_documented_output() => RunPageAsync("PRIMES.md");
+    public Task Prime_server_guide_commands_print_the_documented_output() => RunGuideCommandsAsync("PRIMES.md");
 
     [Fact]
-    public Task Text_service_guide_commands_print_the_documented_output() => RunPageAsync("TEXT.md");
+    public Task Text_service_guide_commands_print_the_documented_output() => RunGuideCommandsAsync("TEXT.md");
 
     [Fact]
     public Task Broker_guide_commands_print_the_documented_output()
     {
         Prerequisite.Require(Record.Exception(LibzmqLoader.EnsureLoaded) is null, "the package libzmq5");
-        return RunPageAsync("BROKER.md");
+        return RunGuideCommandsAsync("BROKER.md");
     }
 
-    private async Task RunPageAsync(string name)
+    private async Task RunGuideCommandsAsync(string name)
     {
         var path = $"systems/Ordo.Workers/docs/{name}";
         var page = WithFreePorts(File.ReadAllText(Repository.GetFullPath(path)).ReplaceLineEndings("\n"));
@@ -84,10 +84,10 @@ public sealed partial class GuideTests : IAsyncLifetime
         DocumentedPortsRegex()
             .Replace(text, port =>
             {
-                if (!_ports.TryGetValue(port.Value, out var freePort))
+                if (!_portSubstitutions.TryGetValue(port.Value, out var freePort))
                 {
                     freePort = $"{FreePorts.AllocateTcp()}";
-                    _ports.Add(port.Value, freePort);
+                    _portSubstitutions.Add(port.Value, freePort);
                 }
 
                 return freePort;

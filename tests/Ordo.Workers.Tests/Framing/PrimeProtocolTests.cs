@@ -30,7 +30,7 @@ public sealed class PrimeProtocolTests
             output
         );
         Assert.Equal(text, Encoding.ASCII.GetString(output.WrittenSpan));
-        Assert.InRange(output.WrittenCount, 1, PrimeResponseWriter.MaxLength);
+        Assert.InRange(output.WrittenCount, 1, PrimeResponseWriter.MaxResponseLength);
     }
 
     [Fact]
@@ -45,10 +45,10 @@ public sealed class PrimeProtocolTests
         Assert.Equal(Instant.DistantFuture, framing.Deadline);
         framing.CompleteInput();
         Assert.True(
-            framing.TryDequeue(out var first)
-                && framing.TryDequeue(out var second)
-                && framing.TryDequeue(out var third)
-                && !framing.TryDequeue(out _)
+            framing.TryDequeueRequest(out var first)
+                && framing.TryDequeueRequest(out var second)
+                && framing.TryDequeueRequest(out var third)
+                && !framing.TryDequeueRequest(out _)
                 && (first.Number, second.Number, third.Number) == (15492845, 4294967291, null)
         );
     }

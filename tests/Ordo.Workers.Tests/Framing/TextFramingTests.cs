@@ -47,8 +47,8 @@ public sealed partial class TextFramingTests
     [Fact]
     public void Unterminated_number_completes_after_the_idle_timeout()
     {
-        Receive("154", StartTime);
-        Receive("92781", StartTime + (TextFraming.IdleTimeout / 2));
+        FeedText("154", StartTime);
+        FeedText("92781", StartTime + (TextFraming.IdleTimeout / 2));
         var deadline = StartTime + (TextFraming.IdleTimeout * 1.5);
         Assert.Equal(deadline, _framing.Deadline);
 
@@ -67,7 +67,7 @@ public sealed partial class TextFramingTests
     [InlineData("9223372036854775807 -9223372036854775808 ", new[] { long.MaxValue, long.MinValue })]
     public void Whitespace_completes_a_number_immediately(string text, long[] numbers)
     {
-        Receive(text, StartTime);
+        FeedText(text, StartTime);
         Assert.Equal(numbers.Select(number => (long?)number), DequeueAllNumbers());
         Assert.Equal(Instant.DistantFuture, _framing.Deadline);
     }
@@ -75,7 +75,7 @@ public sealed partial class TextFramingTests
     [Fact]
     public void Numbers_in_one_chunk_keep_their_order_and_the_last_needs_a_terminator()
     {
-        Receive("2 3 5", StartTime);
+        FeedText("2 3 5", StartTime);
         Assert.Equal([2L, 3L], DequeueAllNumbers());
         _framing.CompleteInput();
         Assert.Equal([5L], DequeueAllNumbers());
@@ -89,7 +89,7 @@ public sealed partial class TextFramingTests
     [InlineData("99999999999999999999999999999999999999999999999999999999999999999999999999999999999999 ")]
     public void Invalid_token_yields_an_invalid_request_and_parsing_continues(string text)
     {
-        Receive(text + "11 ", StartTime);
+        FeedText(text + "11 ", StartTime);
         Assert.Equal([null, 11L], DequeueAllNumbers());
     }
 
@@ -105,7 +105,7 @@ public sealed partial class TextFramingTests
         }
 
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, chunk.Length - 1); // The runtime may allocate a little of its own.
-        Receive("\n", StartTime);
+        FeedText("\n", StartTime);
         Assert.Equal([null], DequeueAllNumbers());
     }
 
@@ -159,7 +159,7 @@ public sealed partial class TextFramingTests
 
     /// <summary>The rule once more, in the words of the framework.</summary>
     private static long? ParseExpectedNumber(string token) =>
-        token.Length <= TextFraming.MaxLength
+        token.Length <= TextFraming.MaxTokenLength
         && IntegerRegex().IsMatch(token)
         && BigInteger.Parse(token) is var number
         && number >= long.MinValue
@@ -172,7 +172,7 @@ public sealed partial class TextFramingTests
 
     private static IEnumerable<long?> DequeueNumbers(TextFraming framing)
     {
-        while (framing.TryDequeue(out var request))
+        while (framing.TryDequeueRequest(out var request))
         {
             yield return request.Number;
         }
@@ -180,5 +180,5 @@ public sealed partial class TextFramingTests
 
     private List<long?> DequeueAllNumbers() => [.. DequeueNumbers(_framing)];
 
-    private void Receive(string text, Instant now) => _framing.Receive(Encoding.ASCII.GetBytes(text), now);
+    private void FeedText(string text, Instant now) => _framing.Receive(Encoding.ASCII.GetBytes(text), now);
 }

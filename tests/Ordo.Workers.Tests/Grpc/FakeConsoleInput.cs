@@ -5,7 +5,7 @@ namespace Ordo.Workers.Tests.Grpc;
 /// <summary>Somebody who types a line when the test says so.</summary>
 internal sealed class FakeConsoleInput : TextReader
 {
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
     private readonly BlockingCollection<string> _lines = [];
     private TaskCompletionSource _allLinesProcessed = CreateCompletionSource();
     private int _enteredLineCount;
@@ -14,7 +14,7 @@ internal sealed class FakeConsoleInput : TextReader
     /// <summary>Types a line; the reader waits for it.</summary>
     public void EnterLine(string line)
     {
-        lock (_gate)
+        lock (_lock)
         {
             _enteredLineCount++;
             _allLinesProcessed = CreateCompletionSource();
@@ -24,14 +24,14 @@ internal sealed class FakeConsoleInput : TextReader
     }
 
     /// <summary>No line follows.</summary>
-    public void Complete() => _lines.CompleteAdding();
+    public void CompleteInput() => _lines.CompleteAdding();
 
     /// <summary>
     /// Completes when the reader asks for the line behind all that were typed: it has answered those.
     /// </summary>
     public Task WaitUntilProcessedAsync()
     {
-        lock (_gate)
+        lock (_lock)
         {
             return _allLinesProcessed.Task.WaitAsync(Eventually.DefaultTimeout, TestContext.Current.CancellationToken);
         }
@@ -40,7 +40,7 @@ internal sealed class FakeConsoleInput : TextReader
     /// <inheritdoc/>
     public override string? ReadLine()
     {
-        lock (_gate)
+        lock (_lock)
         {
             _readCallCount++;
             if (_readCallCount > _enteredLineCount)

@@ -11,7 +11,7 @@ namespace Ordo.Workers.Tests.Grpc;
 [Tier(TestTier.Integration)]
 public sealed class GrpcCommandTests
 {
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Ctrl_C_stops_the_server_with_open_streams()
@@ -20,9 +20,9 @@ public sealed class GrpcCommandTests
         await using (server)
         {
             using var channel = GrpcChannel.ForAddress(address.ToUri());
-            using var call = new Isprime.IsprimeClient(channel).isprime(cancellationToken: Token);
-            await call.RequestStream.WriteAsync(new isprime_input { Num = 7 }, Token);
-            Assert.True(await call.ResponseStream.MoveNext(Token));
+            using var call = new Isprime.IsprimeClient(channel).isprime(cancellationToken: TestCancellationToken);
+            await call.RequestStream.WriteAsync(new isprime_input { Num = 7 }, TestCancellationToken);
+            Assert.True(await call.ResponseStream.MoveNext(TestCancellationToken));
             Assert.Equal(0, await server.InterruptAsync());
             Assert.Equal(["Shutting down"], server.OutputLines);
             Assert.Single(server.ErrorLines);
@@ -55,22 +55,22 @@ public sealed class GrpcCommandTests
         var (server, address) = await StartServerAsync();
         await using var _ = server;
         using var channel = GrpcChannel.ForAddress(address.ToUri());
-        using var stream = new Isprime.IsprimeClient(channel).isprime(cancellationToken: Token);
-        await stream.RequestStream.WriteAsync(new isprime_input { Num = 7 }, Token);
-        Assert.True(await stream.ResponseStream.MoveNext(Token));
+        using var stream = new Isprime.IsprimeClient(channel).isprime(cancellationToken: TestCancellationToken);
+        await stream.RequestStream.WriteAsync(new isprime_input { Num = 7 }, TestCancellationToken);
+        Assert.True(await stream.ResponseStream.MoveNext(TestCancellationToken));
 
         using var idle = new TcpClient(address.Host, address.Port);
         using var hostile = new TcpClient(address.Host, address.Port);
         var garbage = new byte[1_000];
         new Random(TestSeed.Get()).NextBytes(garbage);
-        await hostile.GetStream().WriteAsync(garbage, Token);
+        await hostile.GetStream().WriteAsync(garbage, TestCancellationToken);
         byte[] truncatedText = [0x0A, 0x7F, (byte)'a'];
         await Assert.ThrowsAsync<RpcException>(() => CallRawAsync(channel, "Reverse", "reverse", truncatedText));
         await Assert.ThrowsAsync<RpcException>(() => CallRawAsync(channel, "Split", "split", []));
         await Assert.ThrowsAsync<RpcException>(() => CallRawAsync(channel, "Reverse", "unknown", []));
 
-        await stream.RequestStream.WriteAsync(new isprime_input { Num = 8 }, Token);
-        Assert.True(await stream.ResponseStream.MoveNext(Token));
+        await stream.RequestStream.WriteAsync(new isprime_input { Num = 8 }, TestCancellationToken);
+        Assert.True(await stream.ResponseStream.MoveNext(TestCancellationToken));
         Assert.Equal("8 is not prime", stream.ResponseStream.Current.Text);
         using var newChannel = GrpcChannel.ForAddress(address.ToUri());
         byte[] validText = [0x0A, 2, (byte)'a', (byte)'b'];
@@ -113,7 +113,7 @@ public sealed class GrpcCommandTests
         var method = new Method<byte[], byte[]>(MethodType.Unary, service, name, marshaller, marshaller);
         using var call = channel
             .CreateCallInvoker()
-            .AsyncUnaryCall(method, host: null, new CallOptions(cancellationToken: Token), request);
+            .AsyncUnaryCall(method, host: null, new CallOptions(cancellationToken: TestCancellationToken), request);
         return await call;
     }
 

@@ -12,9 +12,9 @@ namespace Ordo.Workers.Tests.Grpc;
 [Tier(TestTier.Integration)]
 public sealed class GrpcPythonInteropTests
 {
-    private static readonly string[] RequiredModules = ["grpc", "grpc_tools.protoc"];
+    private static readonly string[] RequiredPythonModules = ["grpc", "grpc_tools.protoc"];
 
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Python_client_can_call_all_three_services()
@@ -22,8 +22,8 @@ public sealed class GrpcPythonInteropTests
         var address = FreeAddress.Allocate();
         await using var server = WorkCommandRunner.Start("grpc", $"{address.Port}");
         await server.WaitForErrorLineAsync(line => line.Contains("is served", StringComparison.Ordinal));
-        var results = await RunPeerAsync("client", address);
-        Assert.Equal(["dlröw olleh", "b𝄞a", ""], GetStrings(results, "reversed"));
+        var results = await RunPythonPeerAsync("client", address);
+        Assert.Equal(["dlröw olleh", "b𝄞a", ""], GetJsonStringArray(results, "reversed"));
         Assert.Equal("""[["a","b","","c"],[""],["",""]]""", GetCompactJson(results, "parts"));
         Assert.Equal("[4,1,2]", GetCompactJson(results, "counts"));
         Assert.Equal("INVALID_ARGUMENT", results.GetProperty("no_delimiter").GetString());
@@ -38,10 +38,10 @@ public sealed class GrpcPythonInteropTests
                 "-7 is not prime",
                 "2147483647 is prime",
             ],
-            GetStrings(results, "primes")
+            GetJsonStringArray(results, "primes")
         );
-        Assert.Equal(["2 is prime", "9 is not prime", "11 is prime"], GetStrings(results, "interleaved"));
-        Assert.Equal(["0 is not prime", "CANCELLED"], GetStrings(results, "cancelled"));
+        Assert.Equal(["2 is prime", "9 is not prime", "11 is prime"], GetJsonStringArray(results, "interleaved"));
+        Assert.Equal(["0 is not prime", "CANCELLED"], GetJsonStringArray(results, "cancelled"));
         Assert.Equal("cba", results.GetProperty("after_cancel").GetString());
     }
 
@@ -49,9 +49,9 @@ public sealed class GrpcPythonInteropTests
     public async Task Python_client_can_call_the_combined_service()
     {
         await using var server = await GrpcServerFixture.StartAsync();
-        var results = await RunPeerAsync("combined", server.Address);
+        var results = await RunPythonPeerAsync("combined", server.Address);
         Assert.Equal("dlröw olleh", results.GetProperty("reversed").GetString());
-        Assert.Equal(["a", "b", "", "c"], GetStrings(results, "parts"));
+        Assert.Equal(["a", "b", "", "c"], GetJsonStringArray(results, "parts"));
         Assert.Equal(4, results.GetProperty("count").GetInt32());
         Assert.Equal("INVALID_ARGUMENT", results.GetProperty("no_delimiter").GetString());
         Assert.Equal(
@@ -65,7 +65,7 @@ public sealed class GrpcPythonInteropTests
     public async Task Server_shutdown_ends_open_streams_as_unavailable()
     {
         await using var server = await GrpcServerFixture.StartAsync();
-        await using var peer = StartPeer("shutdown", server.Address);
+        await using var peer = StartPythonPeer("shutdown", server.Address);
         await peer.WaitForOutputLineAsync(line => line.Contains("3 is prime", StringComparison.Ordinal));
         var unavailableLine = peer.WaitForOutputLineAsync(line =>
             line.Contains("UNAVAILABLE", StringComparison.Ordinal)
@@ -82,7 +82,7 @@ public sealed class GrpcPythonInteropTests
         using var output = new StringWriter();
         var errors = new List<string>();
         using var session = new InteractiveGrpcClient(address, input, output, errors.Add);
-        var running = session.RunAsync(Token);
+        var running = session.RunAsync(TestCancellationToken);
         await using (var first = await StartServerAsync(address))
         {
             await EnterLineAsync(input, "reverse hello wörld");
@@ -97,8 +97,8 @@ public sealed class GrpcPythonInteropTests
             await EnterLineAsync(input, "isprime 3 4");
         }
 
-        input.Complete();
-        await running.WaitAsync(Eventually.DefaultTimeout, Token);
+        input.CompleteInput();
+        await running.WaitAsync(Eventually.DefaultTimeout, TestCancellationToken);
         var lines = $"{output}".Split('\n');
         Assert.Equal(
             [
@@ -121,18 +121,18 @@ public sealed class GrpcPythonInteropTests
         Assert.StartsWith($"{address}: ", Assert.Single(errors), StringComparison.Ordinal);
     }
 
-    private static TestProcess StartPeer(string role, HostAndPort address) =>
-        Python.StartScript("Grpc/grpc_peer.py", RequiredModules, role, $"{address}");
+    private static TestProcess StartPythonPeer(string role, HostAndPort address) =>
+        Python.StartScript("Grpc/grpc_peer.py", RequiredPythonModules, role, $"{address}");
 
-    private static async Task<JsonElement> RunPeerAsync(string role, HostAndPort address)
+    private static async Task<JsonElement> RunPythonPeerAsync(string role, HostAndPort address)
     {
-        await using var peer = StartPeer(role, address);
+        await using var peer = StartPythonPeer(role, address);
         return JsonDocument.Parse(await peer.WaitForOutputLineAsync(_ => true)).RootElement;
     }
 
     private static async Task<TestProcess> StartServerAsync(HostAndPort address)
     {
-        var server = StartPeer("server", address);
+        var server = StartPythonPeer("server", address);
         await server.WaitForOutputLineAsync(line => line.Contains("listening", StringComparison.Ordinal));
         return server;
     }
@@ -143,7 +143,7 @@ public sealed class GrpcPythonInteropTests
         await input.WaitUntilProcessedAsync();
     }
 
-    private static IEnumerable<string?> GetStrings(JsonElement results, string name) =>
+    private static IEnumerable<string?> GetJsonStringArray(JsonElement results, string name) =>
         results.GetProperty(name).EnumerateArray().Select(text => text.GetString());
 
     private static string GetCompactJson(JsonElement results, string name) =>

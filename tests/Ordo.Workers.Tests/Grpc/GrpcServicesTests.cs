@@ -13,7 +13,7 @@ public sealed class GrpcServicesTests : IAsyncLifetime
 {
     private GrpcServerFixture _server = null!;
 
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     private GrpcChannel Channel => _server.Channel;
 
@@ -87,7 +87,7 @@ public sealed class GrpcServicesTests : IAsyncLifetime
         using var call = OpenIsPrimeCall(Channel);
         foreach (var number in new[] { 2, 10, 5555, 14567, 1, 0, -7, 2147483647, int.MinValue, 2147483629, 2147483646 })
         {
-            await call.RequestStream.WriteAsync(new isprime_input { Num = number }, Token);
+            await call.RequestStream.WriteAsync(new isprime_input { Num = number }, TestCancellationToken);
             Assert.Equal(
                 number is 2 or 2147483647 or 2147483629 ? $"{number} is prime" : $"{number} is not prime",
                 await ReadResponseAsync(call)
@@ -95,7 +95,7 @@ public sealed class GrpcServicesTests : IAsyncLifetime
         }
 
         await call.RequestStream.CompleteAsync();
-        Assert.False(await call.ResponseStream.MoveNext(Token));
+        Assert.False(await call.ResponseStream.MoveNext(TestCancellationToken));
         Assert.Equal(StatusCode.OK, call.GetStatus().StatusCode);
     }
 
@@ -106,7 +106,7 @@ public sealed class GrpcServicesTests : IAsyncLifetime
         using var call = OpenIsPrimeCall(Channel);
         var sendTask = SendNumbersAsync(call.RequestStream, Count);
         var next = 0;
-        await foreach (var response in call.ResponseStream.ReadAllAsync(Token))
+        await foreach (var response in call.ResponseStream.ReadAllAsync(TestCancellationToken))
         {
             Assert.Equal($"{next} {(Primality.IsPrime(next) ? "is prime" : "is not prime")}", response.Text);
             next++;
@@ -120,18 +120,18 @@ public sealed class GrpcServicesTests : IAsyncLifetime
     public async Task Slow_or_unread_stream_does_not_block_other_calls()
     {
         using var slow = OpenIsPrimeCall(Channel);
-        await slow.RequestStream.WriteAsync(new isprime_input { Num = 7 }, Token);
+        await slow.RequestStream.WriteAsync(new isprime_input { Num = 7 }, TestCancellationToken);
         Assert.Equal("7 is prime", await ReadResponseAsync(slow));
 
         // This one asks and never reads: it fills its windows, and waits.
         using var floodChannel = GrpcChannel.ForAddress(_server.Address.ToUri());
         using var unread = OpenIsPrimeCall(floodChannel);
-        using var stopFlood = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        var flood = FloodAsync(unread.RequestStream, stopFlood.Token);
+        using var stopFlood = CancellationTokenSource.CreateLinkedTokenSource(TestCancellationToken);
+        var flood = FloodWithRequestsAsync(unread.RequestStream, stopFlood.Token);
 
         await AssertAllResponsesAsync(20_000);
         Assert.Equal("cba", await ReverseAsync("abc"));
-        await slow.RequestStream.WriteAsync(new isprime_input { Num = 9 }, Token);
+        await slow.RequestStream.WriteAsync(new isprime_input { Num = 9 }, TestCancellationToken);
         Assert.Equal("9 is not prime", await ReadResponseAsync(slow));
         await stopFlood.CancelAsync();
         await flood;
@@ -142,10 +142,10 @@ public sealed class GrpcServicesTests : IAsyncLifetime
     {
         using var surviving = OpenIsPrimeCall(Channel);
         using var canceled = OpenIsPrimeCall(Channel);
-        await canceled.RequestStream.WriteAsync(new isprime_input { Num = 3 }, Token);
+        await canceled.RequestStream.WriteAsync(new isprime_input { Num = 3 }, TestCancellationToken);
         Assert.Equal("3 is prime", await ReadResponseAsync(canceled));
         canceled.Dispose();
-        await surviving.RequestStream.WriteAsync(new isprime_input { Num = 5 }, Token);
+        await surviving.RequestStream.WriteAsync(new isprime_input { Num = 5 }, TestCancellationToken);
         Assert.Equal("5 is prime", await ReadResponseAsync(surviving));
     }
 
@@ -153,13 +153,16 @@ public sealed class GrpcServicesTests : IAsyncLifetime
     {
         for (var number = 0; number < count; number++)
         {
-            await requests.WriteAsync(new isprime_input { Num = number }, Token);
+            await requests.WriteAsync(new isprime_input { Num = number }, TestCancellationToken);
         }
 
         await requests.CompleteAsync();
     }
 
-    private static async Task FloodAsync(IClientStreamWriter<isprime_input> requests, CancellationToken stopFlood)
+    private static async Task FloodWithRequestsAsync(
+        IClientStreamWriter<isprime_input> requests,
+        CancellationToken stopFlood
+    )
     {
         try
         {
@@ -179,7 +182,7 @@ public sealed class GrpcServicesTests : IAsyncLifetime
         using var call = OpenIsPrimeCall(Channel);
         var sendTask = SendNumbersAsync(call.RequestStream, count);
         var responseCount = 0;
-        await foreach (var response in call.ResponseStream.ReadAllAsync(Token))
+        await foreach (var response in call.ResponseStream.ReadAllAsync(TestCancellationToken))
         {
             Assert.StartsWith(
                 responseCount.ToString(CultureInfo.InvariantCulture),
@@ -194,11 +197,15 @@ public sealed class GrpcServicesTests : IAsyncLifetime
     }
 
     private static AsyncDuplexStreamingCall<isprime_input, isprime_output> OpenIsPrimeCall(GrpcChannel channel) =>
-        new Isprime.IsprimeClient(channel).isprime(cancellationToken: Token);
+        new Isprime.IsprimeClient(channel).isprime(cancellationToken: TestCancellationToken);
 
     private static async Task<string> ReadResponseAsync(AsyncDuplexStreamingCall<isprime_input, isprime_output> call)
     {
-        Assert.True(await call.ResponseStream.MoveNext(Token).WaitAsync(Eventually.DefaultTimeout, Token));
+        Assert.True(
+            await call
+                .ResponseStream.MoveNext(TestCancellationToken)
+                .WaitAsync(Eventually.DefaultTimeout, TestCancellationToken)
+        );
         return call.ResponseStream.Current.Text;
     }
 
@@ -206,13 +213,13 @@ public sealed class GrpcServicesTests : IAsyncLifetime
         (
             await new Reverse.ReverseClient(Channel).reverseAsync(
                 new reverse_input { Text = text },
-                cancellationToken: Token
+                cancellationToken: TestCancellationToken
             )
         ).Message;
 
     private async Task<split_output> SplitAsync(string text, string delimiter) =>
         await new Split.SplitClient(Channel).splitAsync(
             new split_input { Text = text, Delim = delimiter },
-            cancellationToken: Token
+            cancellationToken: TestCancellationToken
         );
 }

@@ -11,7 +11,7 @@ namespace Ordo.Workers.Tests.Grpc;
 /// <summary>The interactive client.</summary>
 public sealed class InteractiveGrpcClientTests
 {
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Session_output_matches_the_spec()
@@ -103,7 +103,7 @@ public sealed class InteractiveGrpcClientTests
         var errors = new List<string>();
         var first = await GrpcServerFixture.StartAsync();
         using var session = new InteractiveGrpcClient(first.Address, input, output, errors.Add);
-        var running = session.RunAsync(Token);
+        var running = session.RunAsync(TestCancellationToken);
         await EnterLineAsync(input, "isprime 7");
         await first.DisposeAsync();
         await EnterLineAsync(input, "isprime 11");
@@ -114,7 +114,7 @@ public sealed class InteractiveGrpcClientTests
         }
 
         input.EnterLine("exit");
-        await running.WaitAsync(Eventually.DefaultTimeout, Token);
+        await running.WaitAsync(Eventually.DefaultTimeout, TestCancellationToken);
         Assert.Equal(">7 is prime\n>>>13 is prime\n>Shutting down\n", $"{output}");
         Assert.Equal(2, errors.Count);
         Assert.All(errors, line => Assert.StartsWith($"{first.Address}: ", line, StringComparison.Ordinal));
@@ -131,7 +131,7 @@ public sealed class InteractiveGrpcClientTests
         await using var host = new KestrelHost(closeTimeout: Eventually.DefaultTimeout);
         host.ListenGrpc(listenAddress);
         host.AddGrpcService(new FakeSingleResponseService(), GrpcServiceLimits.MaxMessageBytes);
-        await host.StartAsync(Token);
+        await host.StartAsync(TestCancellationToken);
         var request = $"isprime {string.Join(' ', Enumerable.Range(1, count))}";
         Assert.Equal(
             ">1 is all\n>1 is all\n>Shutting down\n",
@@ -150,8 +150,8 @@ public sealed class InteractiveGrpcClientTests
         var running = session.RunAsync(stop.Token);
         await input.WaitUntilProcessedAsync();
         await stop.CancelAsync();
-        await running.WaitAsync(Eventually.DefaultTimeout, Token);
-        input.Complete();
+        await running.WaitAsync(Eventually.DefaultTimeout, TestCancellationToken);
+        input.CompleteInput();
         Assert.Equal(">\nShutting down\n", $"{output}");
     }
 
@@ -182,7 +182,9 @@ public sealed class InteractiveGrpcClientTests
             output,
             errors.Add
         );
-        var allSucceeded = await session.RunAsync(Token).WaitAsync(Eventually.DefaultTimeout, Token);
+        var allSucceeded = await session
+            .RunAsync(TestCancellationToken)
+            .WaitAsync(Eventually.DefaultTimeout, TestCancellationToken);
         return (allSucceeded, $"{output}", [.. errors]);
     }
 
@@ -194,8 +196,11 @@ public sealed class InteractiveGrpcClientTests
             ServerCallContext context
         )
         {
-            Assert.True(await requestStream.MoveNext(Token));
-            await responseStream.WriteAsync(new isprime_output { Text = $"{requestStream.Current.Num} is all" }, Token);
+            Assert.True(await requestStream.MoveNext(TestCancellationToken));
+            await responseStream.WriteAsync(
+                new isprime_output { Text = $"{requestStream.Current.Num} is all" },
+                TestCancellationToken
+            );
         }
     }
 }

@@ -28,7 +28,7 @@ public sealed class BrokerClientTests
         var inputEndpoint = ZmqEndpoint.ForTcp("127.0.0.1", FreePorts.AllocateTcp());
         var tooLong = new string('x', ZmqLimits.MaxFrameBytes + 1);
         await using var hosts = new InProcessHostRunner();
-        var client = hosts.Start(
+        var client = hosts.StartHost(
             CreateClient(inputEndpoint, publisher.GetLastEndpoint(), $"a\n\n{tooLong}\nb\n"),
             client => client.Run(),
             client => client.Stop()

@@ -11,14 +11,14 @@ public sealed class BrokerEndToEndTests
     {
         await using var harness = new ZmqProcessHarness();
         var broker = await harness.StartBrokerAsync();
-        harness.StartPython("primer");
-        harness.StartPython("gcd");
-        await AssertChatAndRequestsWorkAsync(harness.StartPython("client"), harness.Start("client"));
+        harness.StartPythonPeer("primer");
+        harness.StartPythonPeer("gcd");
+        await AssertChatAndRequestsWorkAsync(harness.StartPythonPeer("client"), harness.StartOrdoProcess("client"));
         await broker.WaitForOutputLineAsync(line => line == "Received request: b'isprime 10'");
         await broker.WaitForOutputLineAsync(line => line == "found keywords");
         await broker.WaitForOutputLineAsync(line => line == "10 is not prime");
 
-        var malformedClient = harness.StartPython("malformed");
+        var malformedClient = harness.StartPythonPeer("malformed");
         Assert.Equal("reply ack", await malformedClient.WaitForOutputLineAsync(_ => true));
         Assert.Equal(0, await malformedClient.WaitForExitAsync());
         Assert.Equal(0, await broker.InterruptAsync());
@@ -28,24 +28,24 @@ public sealed class BrokerEndToEndTests
     public async Task Ordo_clients_and_workers_work_with_a_Python_broker()
     {
         await using var harness = new ZmqProcessHarness();
-        harness.StartPython("server");
-        harness.Start("primer");
-        harness.Start("gcd");
-        await AssertChatAndRequestsWorkAsync(harness.Start("client"), harness.StartPython("client"));
+        harness.StartPythonPeer("server");
+        harness.StartOrdoProcess("primer");
+        harness.StartOrdoProcess("gcd");
+        await AssertChatAndRequestsWorkAsync(harness.StartOrdoProcess("client"), harness.StartPythonPeer("client"));
     }
 
     [Fact]
     public async Task Broker_runs_without_workers_and_peers_reconnect_after_its_restart()
     {
         await using var harness = new ZmqProcessHarness();
-        var client = harness.Start("client");
+        var client = harness.StartOrdoProcess("client");
         await client.WaitForErrorLineAsync(line => line.Contains("no broker answers", StringComparison.Ordinal));
         var broker = await harness.StartBrokerAsync("--echo-all");
         await ZmqProcessHarness.SendUntilOutputAsync(client, "here", "here");
         await ZmqProcessHarness.SendAndExpectAsync(client, "isprime 7", "isprime 7");
         await ZmqProcessHarness.SendAndExpectAsync(client, "hello", "hello");
 
-        var primeWorker = harness.Start("primer");
+        var primeWorker = harness.StartOrdoProcess("primer");
         await ZmqProcessHarness.SendUntilOutputAsync(client, "isprime 11", "11 is prime");
         await ZmqProcessHarness.SendAndExpectAsync(client, "isprime x", "isprime x");
         await ZmqProcessHarness.SendAndExpectAsync(client, "isprime 12", "12 is not prime");
@@ -67,7 +67,7 @@ public sealed class BrokerEndToEndTests
     {
         await using var harness = new ZmqProcessHarness();
         await harness.StartBrokerAsync("--echo-all");
-        var (client, primeWorker) = (harness.Start("client"), harness.Start("primer"));
+        var (client, primeWorker) = (harness.StartOrdoProcess("client"), harness.StartOrdoProcess("primer"));
         await ZmqProcessHarness.SendUntilOutputAsync(client, "isprime 2", "2 is prime");
 
         // 2^11213 - 1 is prime (Gillies 1963): 3376 digits, seconds of work.

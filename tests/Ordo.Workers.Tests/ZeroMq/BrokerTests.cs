@@ -48,7 +48,7 @@ public sealed class BrokerTests
     }
 
     [Fact]
-    public void Echo_all_also_publishes_requests_to_clients()
+    public void EchoAll_option_also_publishes_requests_to_clients()
     {
         var broker = new Broker(echoAll: true);
         RecordEffects(broker.HandleClientMessage(BrokerTestNotation.ParseFrames("c1 _ isprime")));

@@ -18,11 +18,11 @@ public sealed class BrokerWorkerTests
         requests.Bind(ZmqEndpoint.ForTcp("127.0.0.1", 0));
         var outputEndpoint = ZmqEndpoint.ForTcp("127.0.0.1", FreePorts.AllocateTcp());
         await using var hosts = new InProcessHostRunner();
-        hosts.Start(
+        hosts.StartHost(
             new BrokerWorker(
                 requests.GetLastEndpoint(),
                 outputEndpoint,
-                RequestKeyword.IsPrime,
+                RequestKeyword.IsPrimeKeyword,
                 static _ => { },
                 TimeProvider.System
             ),

@@ -12,7 +12,7 @@ internal sealed class InProcessHostRunner : IAsyncDisposable
     public bool HaveAllExited => _hosts.TrueForAll(host => host.RunTask.IsCompleted);
 
     /// <summary>Runs a host until the end.</summary>
-    public T Start<T>(T host, Action<T> run, Action<T> stop)
+    public T StartHost<T>(T host, Action<T> run, Action<T> stop)
         where T : IDisposable
     {
         _hosts.Add((host, () => stop(host), RunOnThread(() => run(host))));

@@ -16,15 +16,21 @@ public sealed class IncompatiblePeerTests
         await using var harness = new ZmqProcessHarness(); // It skips this where libzmq is not to be had.
         int[] ports = [.. Enumerable.Range(0, 4).Select(_ => FreePorts.AllocateTcp())];
         string[] endpoints = [.. ports.Select(port => ZmqEndpoint.ForTcp("127.0.0.1", port))];
-        using var output = new ExpectedLineWriter("7 is prime");
+        using var output = new LineDetectingWriter("7 is prime");
         using var input = new RepeatingLineReader("isprime 7", output.LineWritten);
         await using var hosts = new InProcessHostRunner();
-        hosts.Start(
-            new BrokerWorker(endpoints[2], endpoints[3], RequestKeyword.IsPrime, static _ => { }, TimeProvider.System),
+        hosts.StartHost(
+            new BrokerWorker(
+                endpoints[2],
+                endpoints[3],
+                RequestKeyword.IsPrimeKeyword,
+                static _ => { },
+                TimeProvider.System
+            ),
             worker => worker.Run(),
             worker => worker.Stop()
         );
-        hosts.Start(
+        hosts.StartHost(
             new BrokerClient(
                 endpoints[0],
                 endpoints[1],
@@ -39,7 +45,7 @@ public sealed class IncompatiblePeerTests
         await InProcessHostRunner
             .RunOnThread(() => RunIncompatiblePeers(endpoints))
             .WaitAsync(Eventually.DefaultTimeout, TestContext.Current.CancellationToken);
-        hosts.Start(
+        hosts.StartHost(
             new BrokerHost(
                 new BrokerPorts("127.0.0.1", ports[0], ports[1], ports[2], ports[3]),
                 echoAll: false,
@@ -79,7 +85,7 @@ public sealed class IncompatiblePeerTests
     }
 
     /// <summary>A console that waits for a line.</summary>
-    private sealed class ExpectedLineWriter(string line) : StringWriter
+    private sealed class LineDetectingWriter(string line) : StringWriter
     {
         private readonly TaskCompletionSource _lineWritten = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

@@ -20,7 +20,7 @@ public sealed class WorkerRequestHandlerTests
     [InlineData("gcd 12 18", null)]
     [InlineData("", null)]
     public void Responds_only_to_valid_isprime_requests(string line, string? expected) =>
-        Assert.Equal(expected, HandleRequest(line, RequestKeyword.IsPrime));
+        Assert.Equal(expected, HandleRequest(line, RequestKeyword.IsPrimeKeyword));
 
     [Theory]
     [InlineData("gcd 12 18", "gcd for 12 18 is 6")]
@@ -37,13 +37,13 @@ public sealed class WorkerRequestHandlerTests
     [InlineData("gcdfoo 1 2", null)]
     [InlineData("isprime 7", null)]
     public void Responds_only_to_valid_gcd_requests(string line, string? expected) =>
-        Assert.Equal(expected, HandleRequest(line, RequestKeyword.Gcd));
+        Assert.Equal(expected, HandleRequest(line, RequestKeyword.GcdKeyword));
 
     [Fact]
     public void Ignores_invalid_UTF8_and_oversized_numbers()
     {
-        Assert.Null(WorkerRequestHandler.Handle([.. "isprime "u8, 0xff], RequestKeyword.IsPrime, () => false));
-        Assert.Null(HandleRequest($"isprime {new string('7', 5000)}", RequestKeyword.IsPrime));
+        Assert.Null(WorkerRequestHandler.Handle([.. "isprime "u8, 0xff], RequestKeyword.IsPrimeKeyword, () => false));
+        Assert.Null(HandleRequest($"isprime {new string('7', 5000)}", RequestKeyword.IsPrimeKeyword));
     }
 
     private static string? HandleRequest(string line, RequestKeyword keyword) =>

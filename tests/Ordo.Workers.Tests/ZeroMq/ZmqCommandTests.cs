@@ -46,7 +46,7 @@ public sealed class ZmqCommandTests
     {
         await using var harness = new ZmqProcessHarness();
         await harness.StartBrokerAsync();
-        var second = harness.Start("broker");
+        var second = harness.StartOrdoProcess("broker");
         Assert.Equal(1, await second.WaitForExitAsync());
         Assert.EndsWith(
             "Address already in use. End what listens there, or take another port.",
@@ -63,7 +63,7 @@ public sealed class ZmqCommandTests
         await using var harness = new ZmqProcessHarness();
         Prerequisite.Require(Socket.OSSupportsIPv6, "IPv6");
         await harness.StartBrokerAsync("--host", "::1");
-        var client = harness.Start("client", "--host", host);
+        var client = harness.StartOrdoProcess("client", "--host", host);
         await ZmqProcessHarness.SendUntilOutputAsync(client, "hello", "hello");
     }
 

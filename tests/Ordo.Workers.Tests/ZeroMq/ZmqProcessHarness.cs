@@ -12,7 +12,7 @@ internal sealed class ZmqProcessHarness : IAsyncDisposable
     /// How often a line is repeated: a publisher knows nobody until the subscriber's word has reached it, and nothing
     /// tells when that is.
     /// </summary>
-    private static readonly TimeSpan RepeatInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan ResendInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly string[] _ports = [.. Enumerable.Range(0, 4).Select(_ => $"{FreePorts.AllocateTcp()}")];
     private readonly List<TestProcess> _processes = [];
@@ -21,19 +21,19 @@ internal sealed class ZmqProcessHarness : IAsyncDisposable
         Prerequisite.Require(Record.Exception(LibzmqLoader.EnsureLoaded) is null, "the package libzmq5");
 
     /// <summary>Starts <c>ordo work zmq …</c> with the ports that the role takes.</summary>
-    public TestProcess Start(string role, params string[] options) =>
+    public TestProcess StartOrdoProcess(string role, params string[] options) =>
         TrackProcess(WorkCommandRunner.Start(["zmq", role, .. GetPorts(role), .. options]));
 
     /// <summary>Starts our broker and waits until it listens.</summary>
     public async Task<TestProcess> StartBrokerAsync(params string[] options)
     {
-        var broker = Start("broker", options);
+        var broker = StartOrdoProcess("broker", options);
         await broker.WaitForErrorLineAsync(line => line.Contains("listens", StringComparison.Ordinal));
         return broker;
     }
 
     /// <summary>Starts a role of the peer.</summary>
-    public TestProcess StartPython(string role) =>
+    public TestProcess StartPythonPeer(string role) =>
         TrackProcess(Python.StartScript("ZeroMq/zmq_peer.py", ["zmq"], [role, .. GetPorts(role)]));
 
     /// <summary>Types a line again and again until another one is shown.</summary>
@@ -45,7 +45,7 @@ internal sealed class ZmqProcessHarness : IAsyncDisposable
     )
     {
         var outputTask = (outputSource ?? client).WaitForOutputLineAsync(text => text == expectedOutput);
-        using var timer = new PeriodicTimer(RepeatInterval);
+        using var timer = new PeriodicTimer(ResendInterval);
         do
         {
             await client.WriteInputLineAsync(line);

@@ -9,11 +9,11 @@ using Ordo.Server.Backends.Etcd;
 namespace Ordo.Benchmarks.Etcd;
 
 /// <summary>An etcd cluster under load: each request puts one key, over one connection for each member.</summary>
-internal sealed class EtcdWorkload : IWorkload, IDisposable
+internal sealed class EtcdWorkload : IBenchmarkWorkload, IDisposable
 {
     private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(10);
-    private static readonly ByteString Value = ByteString.CopyFromUtf8("1");
+    private static readonly ByteString PutValue = ByteString.CopyFromUtf8("1");
 
     private readonly EtcdCluster _cluster;
     private readonly GrpcChannel[] _channels;
@@ -128,7 +128,7 @@ internal sealed class EtcdWorkload : IWorkload, IDisposable
         try
         {
             await _kvClients[member]
-                .PutAsync(new PutRequest { Key = key, Value = Value }, deadline: DateTime.UtcNow + CallTimeout);
+                .PutAsync(new PutRequest { Key = key, Value = PutValue }, deadline: DateTime.UtcNow + CallTimeout);
             return number;
         }
         catch (RpcException failure)

@@ -20,7 +20,7 @@ internal static class PrimarySequencerBench
         );
         var rounds = CliOptions.NumberOption("--rounds", "Rounds of each measurement. Default 5.", 1, 100);
         var seconds = CliOptions.SecondsOption("--seconds", "The duration of each measurement. Default 3.", 0.1, 600);
-        var data = BenchCommand.CreateDataOption();
+        var data = BenchCommand.CreateDataDirectoryOption();
         var command = new CliCommand(
             "primary",
             "Measures 'ordo classic primary' with three server processes: both protocols in alternating rounds, and "
@@ -119,7 +119,7 @@ internal static class PrimarySequencerBench
         while (clock.Elapsed < settings.Duration)
         {
             var startedAt = clock.Elapsed;
-            await cluster.GetIdAsync((latencies.Count % SequencerCluster.ServerCount) + 1, stop);
+            await cluster.RequestAndCheckIdAsync((latencies.Count % SequencerCluster.ServerCount) + 1, stop);
             latencies.Add((clock.Elapsed - startedAt).TotalMilliseconds);
         }
 
@@ -141,7 +141,7 @@ internal static class PrimarySequencerBench
         {
             while (clock.Elapsed < settings.Duration)
             {
-                await cluster.GetIdAsync((client % SequencerCluster.ServerCount) + 1, stop);
+                await cluster.RequestAndCheckIdAsync((client % SequencerCluster.ServerCount) + 1, stop);
             }
         }
     }
@@ -150,10 +150,10 @@ internal static class PrimarySequencerBench
     /// <remarks>The other survivor has no client, so it notices the failure only by its timeout.</remarks>
     private static async Task<double> MeasureFailoverAsync(SequencerCluster cluster, CancellationToken stop)
     {
-        var primary = cluster.Primary;
+        var primary = cluster.PrimaryServerId;
         var clock = Stopwatch.StartNew();
-        await cluster.KillAsync(primary);
-        await cluster.GetIdAsync((primary % SequencerCluster.ServerCount) + 1, stop);
+        await cluster.KillServerAsync(primary);
+        await cluster.RequestAndCheckIdAsync((primary % SequencerCluster.ServerCount) + 1, stop);
         var seconds = clock.Elapsed.TotalSeconds;
         await cluster.StartServerAsync(primary, stop);
         return seconds;

@@ -15,15 +15,15 @@ internal sealed class SequencerCluster(string directory, string protocol) : IAsy
 
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(1);
 
-    private readonly int _firstPort = FindPorts();
+    private readonly int _firstPort = FindFreeBasePort();
     private readonly Dictionary<int, ChildProcess> _processes = [];
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
-    private readonly HashSet<long> _ids = [];
+    private readonly HashSet<long> _seenIds = [];
 
     /// <summary>The server that most recently reported that it is the primary.</summary>
-    public int Primary { get; private set; }
+    public int PrimaryServerId { get; private set; }
 
-    public int CheckedIdCount => _ids.Count;
+    public int CheckedIdCount => _seenIds.Count;
 
     private string ConfigFile => Path.Combine(directory, "config.json");
 
@@ -41,7 +41,7 @@ internal sealed class SequencerCluster(string directory, string protocol) : IAsy
         _processes[server] = ChildProcess.Start(
             ["classic", "primary", "server", $"{server}", .. options],
             OnLine,
-            configureEnvironment: environment => ChildRuntimeSettings.Apply(environment, ServerCount)
+            configureEnvironment: environment => ChildRuntimeSettings.ApplyToEnvironment(environment, ServerCount)
         );
         if (await Task.WhenAny(ready.Task, _processes[server].Exited, Task.Delay(StartTimeout, stop)) != ready.Task)
         {
@@ -53,7 +53,7 @@ internal sealed class SequencerCluster(string directory, string protocol) : IAsy
         {
             if (line.EndsWith("is the primary server", StringComparison.Ordinal))
             {
-                Primary = server;
+                PrimaryServerId = server;
             }
             else if (line.EndsWith("is READY", StringComparison.Ordinal))
             {
@@ -63,7 +63,7 @@ internal sealed class SequencerCluster(string directory, string protocol) : IAsy
     }
 
     /// <summary>Sends SIGKILL to a server and waits until it has ended.</summary>
-    public async Task KillAsync(int server)
+    public async Task KillServerAsync(int server)
     {
         _processes.Remove(server, out var process);
         await process!.KillAsync();
@@ -71,7 +71,7 @@ internal sealed class SequencerCluster(string directory, string protocol) : IAsy
     }
 
     /// <exception cref="CommandException">The server returned a fault, or an ID that was issued before.</exception>
-    public async Task GetIdAsync(int server, CancellationToken stop)
+    public async Task RequestAndCheckIdAsync(int server, CancellationToken stop)
     {
         var address = new Uri($"http://127.0.0.1:{_firstPort + ClientPortOffset + server - 1}/RPC2");
         using var call = new StringContent(GetIdRequestXml, Encoding.UTF8, "text/xml");
@@ -79,9 +79,9 @@ internal sealed class SequencerCluster(string directory, string protocol) : IAsy
         var body = XElement.Parse(await response.Content.ReadAsStringAsync(stop));
         var result = body.Element("params") ?? throw new CommandException($"Server {server} failed: {body.Value}");
         var id = long.Parse(result.Value, CultureInfo.InvariantCulture);
-        lock (_ids)
+        lock (_seenIds)
         {
-            if (!_ids.Add(id))
+            if (!_seenIds.Add(id))
             {
                 throw new CommandException($"ID {id} was issued twice.");
             }
@@ -93,10 +93,10 @@ internal sealed class SequencerCluster(string directory, string protocol) : IAsy
         _http.Dispose();
         foreach (var server in _processes.Keys.ToList())
         {
-            await KillAsync(server);
+            await KillServerAsync(server);
         }
     }
 
     /// <summary>Finds a free range that covers the internal ports and the client ports above them.</summary>
-    private static int FindPorts() => LocalPorts.FindFreePorts(ClientPortOffset + ServerCount);
+    private static int FindFreeBasePort() => LocalPorts.FindFreePorts(ClientPortOffset + ServerCount);
 }

@@ -9,7 +9,7 @@ namespace Ordo.Benchmarks.Registers;
 /// register.
 /// </summary>
 internal sealed class RegisterNumberWorkload(OrdoWorkload idWorkload, IReadOnlyList<BenchMember> members)
-    : IWorkload,
+    : IBenchmarkWorkload,
         IAsyncDisposable
 {
     private static readonly DateOnly DocumentDate = new(2026, 12, 24);
@@ -18,7 +18,7 @@ internal sealed class RegisterNumberWorkload(OrdoWorkload idWorkload, IReadOnlyL
     [
         .. members.Select(member => new OrdoClient(new OrdoClientOptions { Endpoints = { member.Server.Url } })),
     ];
-    private readonly ApiClient _api = new([.. members.Select(member => member.Server)]);
+    private readonly ApiClient _apiClient = new([.. members.Select(member => member.Server)]);
     private ISequence[] _sequences = [];
     private int _runCount;
 
@@ -31,7 +31,7 @@ internal sealed class RegisterNumberWorkload(OrdoWorkload idWorkload, IReadOnlyL
     {
         if (_runCount > 0)
         {
-            _api.Send(
+            _apiClient.Send(
                 new ApiRequest("POST", $"/v1/sequences/{_sequences[0].Name}/archive")
                 {
                     Body = $"{{\"position\":{long.MaxValue}}}",

@@ -5,7 +5,7 @@ namespace Ordo.Benchmarks.Topics;
 
 /// <summary>Messages of 100 bytes, one for each request, over the same clients as ids.</summary>
 internal sealed class PublishWorkload(OrdoWorkload idWorkload, IReadOnlyList<BenchMember> members)
-    : IWorkload,
+    : IBenchmarkWorkload,
         IAsyncDisposable
 {
     private static readonly byte[] Message = new byte[100];

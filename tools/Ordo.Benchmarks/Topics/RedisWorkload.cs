@@ -9,7 +9,7 @@ namespace Ordo.Benchmarks.Topics;
 /// <summary>
 /// One Redis that flushes each write (<c>appendfsync always</c>), with a stream of messages of 100 bytes (XADD).
 /// </summary>
-internal sealed class RedisWorkload : IWorkload, IAsyncDisposable
+internal sealed class RedisWorkload : IBenchmarkWorkload, IAsyncDisposable
 {
     private static readonly byte[] Message = new byte[100];
 

@@ -3,9 +3,9 @@ namespace Ordo.Chord.Simulator.Charts;
 /// <summary>One point of a line, and where wanted how far the values behind it reach.</summary>
 /// <param name="X">Where it stands.</param>
 /// <param name="Y">How high.</param>
-/// <param name="Low">The lower end of its range; null for none.</param>
-/// <param name="High">The upper end of its range; null for none.</param>
-internal readonly record struct ChartPoint(double X, double Y, double? Low = null, double? High = null);
+/// <param name="ErrorBarLow">The lower end of its range; null for none.</param>
+/// <param name="ErrorBarHigh">The upper end of its range; null for none.</param>
+internal readonly record struct ChartPoint(double X, double Y, double? ErrorBarLow = null, double? ErrorBarHigh = null);
 
 /// <summary>What a line means, and so how it is drawn.</summary>
 internal enum ChartLineKind

@@ -166,14 +166,14 @@ internal static class SvgChartRenderer
         return axes;
     }
 
-    private static bool HasErrorBars(ChartLine line) => line.Points.Any(static point => point.Low is not null);
+    private static bool HasErrorBars(ChartLine line) => line.Points.Any(static point => point.ErrorBarLow is not null);
 
     private static XElement CreateLine(ChartLine line, int index, double shift, PlotArea plot)
     {
         var group = CreateElement("g");
         foreach (var point in line.Points)
         {
-            if (point is { Low: { } low, High: { } high })
+            if (point is { ErrorBarLow: { } low, ErrorBarHigh: { } high })
             {
                 var (x, from, to) = (
                     FormatCoordinate(plot.ToPixelX(point.X) + shift),

@@ -56,5 +56,5 @@ internal sealed class GlobalRingState
 
     /// <summary>The version in which a node holds a key that has a text; null when it holds none.</summary>
     public static EntryVersion? GetLiveVersion(SimulatedChordNode node, EntryName name) =>
-        node.Machine.Store.Find(name) is { IsTombstone: false } entry ? entry.Version : null;
+        node.ChordNode.Store.Find(name) is { IsTombstone: false } entry ? entry.Version : null;
 }

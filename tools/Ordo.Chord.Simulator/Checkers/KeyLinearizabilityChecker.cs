@@ -42,7 +42,7 @@ internal static class KeyLinearizabilityChecker
         new LinearizationSearch(operations).Run();
 
     /// <summary>The text after an operation; false when the answer it got was wrong for the text before.</summary>
-    private static bool TryApply(KeyOperation operation, string? before, out string? after)
+    private static bool TryApplyOperation(KeyOperation operation, string? before, out string? after)
     {
         after = before;
         var isOutcomeKnown = operation.IsOutcomeKnown;
@@ -141,7 +141,7 @@ internal static class KeyLinearizabilityChecker
             {
                 if (
                     !_isLinearized[i]
-                    && TryApply(_operations[i], text, out var after)
+                    && TryApplyOperation(_operations[i], text, out var after)
                     && TryLinearizeNext(i, first, after)
                 )
                 {

@@ -25,7 +25,7 @@ internal static class LookupChecker
                 var keyId =
                     i == 0
                         ? node.Self.Id
-                        : world.Options.IdSpace.FromNumber(
+                        : world.Options.IdSpace.NumberToId(
                             new System.Numerics.BigInteger(random.NextUInt64())
                                 * random.NextUInt64()
                                 * random.NextUInt64()

@@ -26,7 +26,7 @@ internal static class PartitionSafetyChecker
             {
                 if (
                     operation.ReturnedText is { } returnedText
-                    && FindWriter(operations, partitionedAt, returnedText) is null
+                    && FindWriteOfText(operations, partitionedAt, returnedText) is null
                 )
                 {
                     throw new InvariantViolationException(
@@ -52,7 +52,7 @@ internal static class PartitionSafetyChecker
     /// <summary>What is wrong with a text in the end; null when nothing is.</summary>
     public static string? ValidateFinalText(IReadOnlyList<KeyOperation> operations, Instant partitionedAt, string? text)
     {
-        var writer = text is null ? null : FindWriter(operations, partitionedAt, text);
+        var writer = text is null ? null : FindWriteOfText(operations, partitionedAt, text);
         if (text is not null && writer is null)
         {
             return "nobody wrote it";
@@ -121,7 +121,11 @@ internal static class PartitionSafetyChecker
     /// <summary>
     /// Who wrote a text. Once the network is broken one side may say that a key exists, and the other one save it.
     /// </summary>
-    private static KeyOperation? FindWriter(IReadOnlyList<KeyOperation> operations, Instant partitionedAt, string text)
+    private static KeyOperation? FindWriteOfText(
+        IReadOnlyList<KeyOperation> operations,
+        Instant partitionedAt,
+        string text
+    )
     {
         foreach (var operation in operations)
         {

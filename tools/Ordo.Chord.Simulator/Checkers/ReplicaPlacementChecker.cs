@@ -14,7 +14,7 @@ internal sealed class ReplicaPlacementChecker : IRingChecker
         {
             var owner = ring.Nodes[i];
             var replicas = ring.GetReplicaSet(i);
-            foreach (var entry in owner.Machine.Store.GetRange(ring.GetNodeAt(i - 1).Self.Id, owner.Self.Id))
+            foreach (var entry in owner.ChordNode.Store.GetRange(ring.GetNodeAt(i - 1).Self.Id, owner.Self.Id))
             {
                 if (!entry.IsTombstone && ValidateReplicaVersions(replicas, entry) is { } error)
                 {
@@ -26,15 +26,15 @@ internal sealed class ReplicaPlacementChecker : IRingChecker
             {
                 expected[replica] =
                     expected.GetValueOrDefault(replica)
-                    + owner.Machine.Store.CountLiveKeys(ring.GetNodeAt(i - 1).Self.Id, owner.Self.Id);
+                    + owner.ChordNode.Store.CountLiveKeys(ring.GetNodeAt(i - 1).Self.Id, owner.Self.Id);
             }
         }
 
         foreach (var node in ring.Nodes)
         {
-            if (node.Machine.Store.LiveKeyCount != expected.GetValueOrDefault(node))
+            if (node.ChordNode.Store.LiveKeyCount != expected.GetValueOrDefault(node))
             {
-                return $"{node.Self} holds {node.Machine.Store.LiveKeyCount} texts instead of {expected.GetValueOrDefault(node)}";
+                return $"{node.Self} holds {node.ChordNode.Store.LiveKeyCount} texts instead of {expected.GetValueOrDefault(node)}";
             }
         }
 

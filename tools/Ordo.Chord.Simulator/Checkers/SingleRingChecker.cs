@@ -11,24 +11,24 @@ internal sealed class SingleRingChecker : IRingChecker
         for (var i = 0; i < ring.Nodes.Count; i++)
         {
             var (node, predecessor, successor) = (
-                ring.Nodes[i].Machine,
+                ring.Nodes[i].ChordNode,
                 ring.GetNodeAt(i - 1).Self,
                 ring.GetNodeAt(i + 1).Self
             );
             var isAlone = ring.Nodes.Count == 1;
-            if (node.Table.Successor != successor)
+            if (node.RoutingTable.Successor != successor)
             {
-                return $"{node.Self} has {node.Table.Successor} behind it instead of {successor}";
+                return $"{node.Self} has {node.RoutingTable.Successor} behind it instead of {successor}";
             }
 
-            if (node.Table.Predecessor != (isAlone ? null : predecessor))
+            if (node.RoutingTable.Predecessor != (isAlone ? null : predecessor))
             {
-                return $"{node.Self} has {node.Table.Predecessor} before it instead of {predecessor}";
+                return $"{node.Self} has {node.RoutingTable.Predecessor} before it instead of {predecessor}";
             }
 
-            if (node.Range.Start != predecessor.Id || !node.Range.HasLease || !node.Range.IsFullySynced)
+            if (node.OwnedRange.Start != predecessor.Id || !node.OwnedRange.HasLease || !node.OwnedRange.IsFullySynced)
             {
-                return $"{node.Self} owns from {node.Range.Start} instead of {predecessor.Id}, lease {node.Range.HasLease}, settled {node.Range.IsFullySynced}";
+                return $"{node.Self} owns from {node.OwnedRange.Start} instead of {predecessor.Id}, lease {node.OwnedRange.HasLease}, settled {node.OwnedRange.IsFullySynced}";
             }
         }
 

@@ -7,7 +7,7 @@ internal sealed class SuccessorListChecker : IRingChecker
     {
         for (var i = 0; i < ring.Nodes.Count; i++)
         {
-            var successors = ring.Nodes[i].Machine.Table.Successors;
+            var successors = ring.Nodes[i].ChordNode.RoutingTable.Successors;
             var expected = Math.Min(ring.World.Options.SuccessorListLength, ring.Nodes.Count - 1);
             if (successors.Count != expected)
             {

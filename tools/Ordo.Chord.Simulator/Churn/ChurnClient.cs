@@ -11,9 +11,9 @@ internal sealed class ChurnClient(ChordSimulationWorld world, OperationHistory h
 
     private readonly SeededRandom _random = new(world.Random.NextUInt64());
     private readonly List<SimulatedChordNode> _members = [];
-    private (string Key, KeyOperation Operation)? _pending;
+    private (string Key, KeyOperation Operation)? _pendingOperation;
     private bool _isTimerSet;
-    private long _textCount;
+    private long _generatedTextCount;
 
     /// <summary>Whether it begins nothing more.</summary>
     public bool IsStopped { get; set; }
@@ -40,13 +40,13 @@ internal sealed class ChurnClient(ChordSimulationWorld world, OperationHistory h
 
         var key = keys.PickKey(_random);
         var kind = PickOperationKind();
-        var text = kind is OperationKind.PutIfAbsent or OperationKind.Put ? $"{number}.{++_textCount}" : null;
+        var text = kind is OperationKind.PutIfAbsent or OperationKind.Put ? $"{number}.{++_generatedTextCount}" : null;
         var operation = new KeyOperation(kind, text, world.Now);
         history.Add(key, operation);
-        _pending = (key, operation);
-        node.Submit(kind, key, text, outcome =>
+        _pendingOperation = (key, operation);
+        node.SubmitOperation(kind, key, text, outcome =>
         {
-            if (_pending?.Operation == operation)
+            if (_pendingOperation?.Operation == operation)
             {
                 operation.Complete(world.Now, outcome.Kind, outcome.Text);
                 CompletedCount += operation.IsOutcomeKnown ? 1 : 0;
@@ -67,7 +67,7 @@ internal sealed class ChurnClient(ChordSimulationWorld world, OperationHistory h
     private void CheckTimeout()
     {
         _isTimerSet = false;
-        if (_pending is not { Operation: var operation })
+        if (_pendingOperation is not { Operation: var operation })
         {
             return;
         }
@@ -84,8 +84,8 @@ internal sealed class ChurnClient(ChordSimulationWorld world, OperationHistory h
 
     private void EndOperation()
     {
-        var (key, operation) = _pending!.Value;
-        _pending = null;
+        var (key, operation) = _pendingOperation!.Value;
+        _pendingOperation = null;
         keys.RecordOutcome(key, operation);
         Start();
     }
@@ -110,7 +110,7 @@ internal sealed class ChurnClient(ChordSimulationWorld world, OperationHistory h
                 if (
                     node.IsOnRing
                     && !host.IsPaused
-                    && node.Machine.State == Ordo.Chord.Core.Maintenance.NodeState.Member
+                    && node.ChordNode.State == Ordo.Chord.Core.Maintenance.NodeState.Member
                 )
                 {
                     _members.Add(node);

@@ -12,12 +12,12 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
     private static readonly TimeSpan JoinTimeout = TimeSpan.FromSeconds(60);
 
     private readonly SeededRandom _random = new(world.Random.NextUInt64());
-    private readonly Dictionary<string, long> _counts = [];
+    private readonly Dictionary<string, long> _faultCounts = [];
     private readonly List<SimulatedChordHost> _pausedHosts = [];
     private bool _isPartitioned;
 
     /// <summary>Every kind there is.</summary>
-    public static IReadOnlyList<string> Kinds { get; } =
+    public static IReadOnlyList<string> FaultKinds { get; } =
     [
         "join",
         "crash during join",
@@ -36,7 +36,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
     ];
 
     /// <summary>How often each kind happened.</summary>
-    public IReadOnlyDictionary<string, long> Counts => _counts;
+    public IReadOnlyDictionary<string, long> FaultCounts => _faultCounts;
 
     /// <summary>When the network broke first.</summary>
     public Instant FirstPartitionAt { get; private set; } = Instant.DistantFuture;
@@ -65,7 +65,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
             var host = AddHost();
             if (!profile.StartsWithOneHost)
             {
-                Join(host, seedHosts: [first]);
+                JoinHost(host, seedHosts: [first]);
             }
         }
     }
@@ -75,7 +75,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
     {
         var oldHosts = GetMemberHosts();
         var newHost = AddHost();
-        Join(newHost);
+        JoinHost(newHost);
         if (!world.RunUntil(() => GetMemberHosts().Contains(newHost), JoinTimeout, TimeSpan.FromMilliseconds(1)))
         {
             throw new InvariantViolationException(
@@ -86,7 +86,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
 
         world.RunFor(_random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(_random.NextBool(0.5) ? 2 : 200)));
         var count = _random.NextBool(0.5) ? oldHosts.Count : 1 + _random.Next(oldHosts.Count);
-        Leave(PickAdjacentHosts(oldHosts, count), "leave right after a join");
+        LeaveHosts(PickAdjacentHosts(oldHosts, count), "leave right after a join");
     }
 
     /// <summary>One fault.</summary>
@@ -132,7 +132,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
     {
         foreach (var host in _pausedHosts)
         {
-            Resume(host);
+            ResumeHost(host);
         }
 
         _pausedHosts.Clear();
@@ -159,22 +159,22 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
         }
 
         var host = AddHost();
-        Join(host);
+        JoinHost(host);
         RecordFault("join");
         if (profile.Options.ReplicationFactor > 1 && _random.NextBool(0.2))
         {
             RecordFault("crash during join");
             world.Events.ScheduleAfter(_random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(60)), () =>
-                Kill(host, _random.NextBool(0.5))
+                KillHost(host, _random.NextBool(0.5))
             );
             RequiresConvergence = true;
         }
     }
 
     private void LeaveAdjacentHosts(List<SimulatedChordHost> hosts, int count, string kind) =>
-        Leave(PickAdjacentHosts(hosts, Math.Min(count, hosts.Count - 1)), kind);
+        LeaveHosts(PickAdjacentHosts(hosts, Math.Min(count, hosts.Count - 1)), kind);
 
-    private void Leave(List<SimulatedChordHost> hosts, string kind)
+    private void LeaveHosts(List<SimulatedChordHost> hosts, string kind)
     {
         // A crash meanwhile would be one more that is gone at the same time.
         RequiresConvergence = true;
@@ -201,13 +201,13 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
 
             foreach (var node in host.Nodes)
             {
-                if (node.Machine.State != NodeState.Left)
+                if (node.ChordNode.State != NodeState.Left)
                 {
                     StopHostAfterLeave(host, incarnation);
                     return;
                 }
 
-                if (node.Machine.LeaveError is { } error)
+                if (node.ChordNode.LeaveError is { } error)
                 {
                     throw new InvariantViolationException(
                         "HandoverSucceeds",
@@ -216,7 +216,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
                 }
             }
 
-            Kill(host, resetsConnections: true);
+            KillHost(host, resetsConnections: true);
         });
 
     /// <summary>Fewer neighbours than there are copies end at once.</summary>
@@ -242,7 +242,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
                 : "crash"
             );
             var nodeIds = new List<SimulatedChordNode>(host.Nodes).ConvertAll(node => node.Self.Id);
-            Kill(host, resetsConnections);
+            KillHost(host, resetsConnections);
             if (restarts)
             {
                 foreach (var nodeId in nodeIds)
@@ -251,7 +251,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
                 }
 
                 world.Events.ScheduleAfter(_random.NextInRange(TimeSpan.Zero, TimeSpan.FromSeconds(2)), () =>
-                    Join(host)
+                    JoinHost(host)
                 );
             }
         }
@@ -281,22 +281,22 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
         {
             var isLong = _random.NextBool(0.4);
             RecordFault(isLong ? "long pause" : "pause");
-            world.Pause(host);
+            world.PauseHost(host);
             _pausedHosts.Add(host);
             world.Events.ScheduleAfter(
                 isLong
                     ? _random.NextInRange(TimeSpan.FromSeconds(8), TimeSpan.FromSeconds(90))
                     : _random.NextInRange(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(6)),
-                () => Resume(host)
+                () => ResumeHost(host)
             );
         }
     }
 
-    private void Resume(SimulatedChordHost host)
+    private void ResumeHost(SimulatedChordHost host)
     {
         if (host.IsRunning && host.IsPaused)
         {
-            world.Resume(host);
+            world.ResumeHost(host);
         }
     }
 
@@ -362,18 +362,18 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
         {
             foreach (var node in host.Nodes)
             {
-                if (node.IsAlive && node.Machine.State == NodeState.Joining)
+                if (node.IsAlive && node.ChordNode.State == NodeState.Joining)
                 {
-                    Join(host);
+                    JoinHost(host);
                     break;
                 }
             }
         }
     }
 
-    private void Join(SimulatedChordHost host) => Join(host, GetMemberHosts());
+    private void JoinHost(SimulatedChordHost host) => JoinHost(host, GetMemberHosts());
 
-    private void Join(SimulatedChordHost host, List<SimulatedChordHost> seedHosts)
+    private void JoinHost(SimulatedChordHost host, List<SimulatedChordHost> seedHosts)
     {
         seedHosts.Remove(host);
         if (!host.IsRunning || seedHosts.Count == 0)
@@ -383,18 +383,18 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
 
         foreach (var node in host.Nodes)
         {
-            if (node.Machine.State is NodeState.NotJoined or NodeState.Joining)
+            if (node.ChordNode.State is NodeState.NotJoined or NodeState.Joining)
             {
                 node.Join(NodeRef.FromAddress(seedHosts[_random.Next(seedHosts.Count)].Address));
             }
         }
     }
 
-    private void Kill(SimulatedChordHost host, bool resetsConnections)
+    private void KillHost(SimulatedChordHost host, bool resetsConnections)
     {
         if (host.IsRunning)
         {
-            world.Kill(host, resetsConnections);
+            world.KillHost(host, resetsConnections);
         }
     }
 
@@ -421,7 +421,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
             var isMember = host.IsRunning && !host.IsPaused && host.Nodes.Count > 0;
             foreach (var node in host.Nodes)
             {
-                isMember &= node.Machine.State == NodeState.Member;
+                isMember &= node.ChordNode.State == NodeState.Member;
             }
 
             if (isMember)
@@ -433,5 +433,6 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
         return members;
     }
 
-    private void RecordFault(string kind, long count = 1) => _counts[kind] = _counts.GetValueOrDefault(kind) + count;
+    private void RecordFault(string kind, long count = 1) =>
+        _faultCounts[kind] = _faultCounts.GetValueOrDefault(kind) + count;
 }

@@ -18,7 +18,7 @@ internal sealed class ChurnRun
     ];
 
     private readonly ChordSimulationWorld _world;
-    private readonly ChurnFaultInjector _faults;
+    private readonly ChurnFaultInjector _faultInjector;
     private readonly OperationHistory _history = new();
     private readonly List<ChurnClient> _clients = [];
     private readonly SeededRandom _random;
@@ -28,7 +28,7 @@ internal sealed class ChurnRun
         Seed = seed;
         Profile = profile;
         _world = new ChordSimulationWorld(seed, Profile.Options, Profile.Network, trace);
-        _faults = new ChurnFaultInjector(_world, Profile);
+        _faultInjector = new ChurnFaultInjector(_world, Profile);
         _random = new SeededRandom(_world.Random.NextUInt64());
         var keys = new KeyPicker();
         for (var i = 0; i < Profile.ClientCount; i++)
@@ -47,7 +47,7 @@ internal sealed class ChurnRun
     public InvariantViolationException? Violation { get; private set; }
 
     /// <summary>How often each kind of fault happened.</summary>
-    public IReadOnlyDictionary<string, long> FaultCounts => _faults.Counts;
+    public IReadOnlyDictionary<string, long> FaultCounts => _faultInjector.FaultCounts;
 
     /// <summary>How many operations clients began.</summary>
     public long OperationCount => _history.Count;
@@ -100,7 +100,7 @@ internal sealed class ChurnRun
 
     private void Run()
     {
-        _faults.CreateInitialRing();
+        _faultInjector.CreateInitialRing();
         _world.RunFor(TimeSpan.FromSeconds(2));
         foreach (var client in _clients)
         {
@@ -110,18 +110,18 @@ internal sealed class ChurnRun
         WaitForTopologyConvergence();
         for (var i = 0; i < Profile.FaultCount; i++)
         {
-            var isConverged = i == 0 || _faults.RequiresConvergence || _random.NextBool(0.5);
-            if (isConverged && !_faults.RequiresConvergence)
+            var isConverged = i == 0 || _faultInjector.RequiresConvergence || _random.NextBool(0.5);
+            if (isConverged && !_faultInjector.RequiresConvergence)
             {
                 WaitForTopologyConvergence();
             }
 
-            _faults.InjectNextFault(isConverged);
+            _faultInjector.InjectNextFault(isConverged);
             _world.RunFor(_random.NextInRange(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(5)));
-            if (_faults.RequiresConvergence)
+            if (_faultInjector.RequiresConvergence)
             {
                 _world.RunFor(_random.NextInRange(TimeSpan.Zero, TimeSpan.FromSeconds(20)));
-                _faults.ClearFaults();
+                _faultInjector.ClearFaults();
                 WaitForTopologyConvergence();
             }
         }
@@ -130,12 +130,12 @@ internal sealed class ChurnRun
         if (_random.NextBool(0.5))
         {
             WaitForTopologyConvergence();
-            _faults.LeaveImmediatelyAfterJoin();
+            _faultInjector.LeaveImmediatelyAfterJoin();
             _world.RunFor(TimeSpan.FromSeconds(3));
         }
 
-        _faults.ClearFaults();
-        _faults.CountNetworkFaults();
+        _faultInjector.ClearFaults();
+        _faultInjector.CountNetworkFaults();
         StopClients();
         _world.Network.Profile = _world.Network.Profile with { LossChance = 0, LatencySpikeChance = 0 };
         WaitForConvergence(Checkers);
@@ -150,7 +150,7 @@ internal sealed class ChurnRun
 
     private void WaitForConvergence(IRingChecker[] checkers)
     {
-        _faults.RetryPendingJoins();
+        _faultInjector.RetryPendingJoins();
         string? error = null;
         var isConverged = _world.RunUntil(
             () => (error = ValidateRing(checkers)) is null,
@@ -176,12 +176,12 @@ internal sealed class ChurnRun
         var ring = new GlobalRingState(_world);
         foreach (var node in _world.GetNodes())
         {
-            if (!node.IsOnRing && node.Machine.State == NodeState.Joining)
+            if (!node.IsOnRing && node.ChordNode.State == NodeState.Joining)
             {
-                return $"{node.Self} is still joining: {node.Machine.JoinError}";
+                return $"{node.Self} is still joining: {node.ChordNode.JoinError}";
             }
 
-            if (node.IsOnRing && node.Machine.State == NodeState.Leaving)
+            if (node.IsOnRing && node.ChordNode.State == NodeState.Leaving)
             {
                 return $"{node.Self} is still leaving";
             }
@@ -222,7 +222,7 @@ internal sealed class ChurnRun
             var read = new KeyOperation(OperationKind.Get, null, _world.Now);
             _history.Add(key, read);
             ring.GetNodeAt(_random.Next(ring.Nodes.Count))
-                .Submit(OperationKind.Get, key, null, outcome =>
+                .SubmitOperation(OperationKind.Get, key, null, outcome =>
                 {
                     pendingCount--;
                     read.Complete(_world.Now, outcome.Kind, outcome.Text);
@@ -254,7 +254,7 @@ internal sealed class ChurnRun
 
         if (Profile.Mode == ChurnMode.Partitioned)
         {
-            PartitionSafetyChecker.Check(_history, _faults.FirstPartitionAt, finalTexts);
+            PartitionSafetyChecker.Check(_history, _faultInjector.FirstPartitionAt, finalTexts);
         }
         else
         {

@@ -15,20 +15,20 @@ internal sealed class ChurnTotals
 
     public ChurnTotals()
     {
-        foreach (var kind in ChurnFaultInjector.Kinds)
+        foreach (var kind in ChurnFaultInjector.FaultKinds)
         {
             _faultCounts[kind] = 0;
         }
     }
 
     /// <summary>How many seeds broke a promise.</summary>
-    public int FailedCount { get; private set; }
+    public int FailedSeedCount { get; private set; }
 
     /// <summary>Takes the result of a seed.</summary>
     public void Add(ChurnRun run)
     {
         _seedCount++;
-        FailedCount += run.Violation is null ? 0 : 1;
+        FailedSeedCount += run.Violation is null ? 0 : 1;
         _operationCount += run.OperationCount;
         _unknownOutcomeCount += run.UnknownOutcomeCount;
         _uncheckedKeyCount += run.UncheckedKeyCount;
@@ -60,7 +60,7 @@ internal sealed class ChurnTotals
     {
         yield return string.Create(
             CultureInfo.InvariantCulture,
-            $"{_seedCount} seeds, {FailedCount} failed; {_simulatedTime.TotalHours:F2} h simulated, {_messageCount} messages, {_operationCount} operations, {_unknownOutcomeCount} of them without a certain end, {_uncheckedKeyCount} keys too hard to check"
+            $"{_seedCount} seeds, {FailedSeedCount} failed; {_simulatedTime.TotalHours:F2} h simulated, {_messageCount} messages, {_operationCount} operations, {_unknownOutcomeCount} of them without a certain end, {_uncheckedKeyCount} keys too hard to check"
         );
         foreach (var (kind, count) in _faultCounts)
         {

@@ -13,22 +13,25 @@ internal sealed class KeyPicker
     private const int MaxOperationsPerKey = 250;
     private const int MaxUnknownOutcomesPerKey = 6;
 
-    private readonly int[] _generations = new int[HotKeyCount + ColdKeyCount];
-    private readonly Dictionary<string, (int Operations, int UnknownOutcomes)> _counts = [];
+    private readonly int[] _keyGenerations = new int[HotKeyCount + ColdKeyCount];
+    private readonly Dictionary<string, (int Operations, int UnknownOutcomes)> _operationCountsByKey = [];
 
     /// <summary>A key for the next operation.</summary>
     public string PickKey(SeededRandom random)
     {
         var index = random.NextBool(0.5) ? random.Next(HotKeyCount) : HotKeyCount + random.Next(ColdKeyCount);
         var key = GetKeyName(index);
-        var (operations, unknownOutcomes) = _counts.GetValueOrDefault(key);
+        var (operations, unknownOutcomes) = _operationCountsByKey.GetValueOrDefault(key);
         if (operations >= MaxOperationsPerKey || unknownOutcomes >= MaxUnknownOutcomesPerKey)
         {
-            _generations[index]++;
+            _keyGenerations[index]++;
             key = GetKeyName(index);
         }
 
-        _counts[key] = (_counts.GetValueOrDefault(key).Operations + 1, _counts.GetValueOrDefault(key).UnknownOutcomes);
+        _operationCountsByKey[key] = (
+            _operationCountsByKey.GetValueOrDefault(key).Operations + 1,
+            _operationCountsByKey.GetValueOrDefault(key).UnknownOutcomes
+        );
         return key;
     }
 
@@ -37,11 +40,11 @@ internal sealed class KeyPicker
     {
         if (!operation.IsOutcomeKnown && operation.IsWrite)
         {
-            var (operations, unknownOutcomes) = _counts.GetValueOrDefault(key);
-            _counts[key] = (operations, unknownOutcomes + 1);
+            var (operations, unknownOutcomes) = _operationCountsByKey.GetValueOrDefault(key);
+            _operationCountsByKey[key] = (operations, unknownOutcomes + 1);
         }
     }
 
     private string GetKeyName(int index) =>
-        index < HotKeyCount ? $"hot {index}.{_generations[index]}" : $"cold {index}.{_generations[index]}";
+        index < HotKeyCount ? $"hot {index}.{_keyGenerations[index]}" : $"cold {index}.{_keyGenerations[index]}";
 }

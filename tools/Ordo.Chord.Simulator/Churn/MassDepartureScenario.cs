@@ -22,7 +22,7 @@ internal static class MassDepartureScenario
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
     /// <summary>The probabilities with which a message is lost, and with which it is late.</summary>
-    private static readonly double[] FaultRates = [0, 0.01, 0.01, 0.05];
+    private static readonly double[] NetworkFaultRates = [0, 0.01, 0.01, 0.05];
 
     /// <summary>Runs a seed.</summary>
     /// <returns>Whether every handover succeeded.</returns>
@@ -36,7 +36,7 @@ internal static class MassDepartureScenario
             .Select(StoreOneKey)
             .ToList();
 
-        var faultRate = FaultRates[world.Random.Next(FaultRates.Length)];
+        var faultRate = NetworkFaultRates[world.Random.Next(NetworkFaultRates.Length)];
         world.Network.Profile = new NetworkProfile { LossChance = faultRate, LatencySpikeChance = faultRate };
         if (world.Random.NextBool(0.5))
         {
@@ -54,18 +54,19 @@ internal static class MassDepartureScenario
             );
         }
 
-        var failed = leavingNodes.FindAll(node => node.Machine.LeaveError is not null);
+        var failed = leavingNodes.FindAll(node => node.ChordNode.LeaveError is not null);
         if (failed.Count > 0 && faultRate == 0)
         {
-            var error = failed[0].Machine.LeaveError;
+            var error = failed[0].ChordNode.LeaveError;
             throw new InvariantViolationException(
                 "HandoverSucceeds",
                 $"{failed[0].Self} could not hand over its keys: {error}"
             );
         }
 
-        var finalOwners = survivor?.Nodes ?? leavingNodes.FindAll(node => node.Machine.Range.Confirmed.IsWholeRing);
-        var lost = keys.Count(key => finalOwners.Concat(failed).All(node => node.Machine.Store.Find(key) is null));
+        var finalOwners = survivor?.Nodes
+            ?? leavingNodes.FindAll(node => node.ChordNode.OwnedRange.ConfirmedRange.IsWholeRing);
+        var lost = keys.Count(key => finalOwners.Concat(failed).All(node => node.ChordNode.Store.Find(key) is null));
         if (lost > 0)
         {
             throw new InvariantViolationException("NoSilentLoss", $"{lost} keys were lost, and no node reported it");
@@ -78,7 +79,7 @@ internal static class MassDepartureScenario
     private static EntryName StoreOneKey(SimulatedChordNode node)
     {
         var name = new EntryName(node.Self.Id, "key");
-        node.Execute(
+        node.InvokeAndDrainOutbox(
             (machine, now) => machine.ImportEntries(now, [StoreEntry.CreateNextVersion(null, name, "value", 1, 0)])
         );
         return name;
@@ -99,9 +100,9 @@ internal static class MassDepartureScenario
     {
         foreach (var host in world.Hosts)
         {
-            if (host.IsRunning && host.Nodes.All(node => node.Machine.State == NodeState.Left))
+            if (host.IsRunning && host.Nodes.All(node => node.ChordNode.State == NodeState.Left))
             {
-                world.Kill(host, resetsConnections: true);
+                world.KillHost(host, resetsConnections: true);
             }
         }
 

@@ -50,17 +50,19 @@ internal static class SimulateCommand
 
         if (seedCount is null && firstSeed is { } seed)
         {
-            return onlyDepartures ? RunDepartures(seed, 1, output, trace: output) : Replay(seed, mode, output);
+            return onlyDepartures
+                ? RunMassDepartureScenarios(seed, 1, output, trace: output)
+                : ReplaySeed(seed, mode, output);
         }
 
         firstSeed ??= (ulong)RandomNumberGenerator.GetInt32(1, int.MaxValue);
         seedCount ??= DefaultSeedCount;
         return onlyDepartures
-            ? RunDepartures(firstSeed.Value, seedCount.Value, output, trace: null)
+            ? RunMassDepartureScenarios(firstSeed.Value, seedCount.Value, output, trace: null)
             : RunSeeds(firstSeed.Value, seedCount.Value, mode, output);
     }
 
-    private static int RunDepartures(ulong firstSeed, int seedCount, TextWriter output, TextWriter? trace)
+    private static int RunMassDepartureScenarios(ulong firstSeed, int seedCount, TextWriter output, TextWriter? trace)
     {
         output.WriteLine($"seeds {firstSeed} to {firstSeed + (ulong)seedCount - 1}");
         var failed = 0;
@@ -85,7 +87,7 @@ internal static class SimulateCommand
         return failed > 0 ? 1 : 0;
     }
 
-    private static int Replay(ulong seed, ChurnMode? mode, TextWriter output)
+    private static int ReplaySeed(ulong seed, ChurnMode? mode, TextWriter output)
     {
         var run = ChurnRun.Run(seed, mode, output);
         ReportFailure(run, mode, output);
@@ -116,7 +118,7 @@ internal static class SimulateCommand
             output.WriteLine($"FAILED the fault '{kind}' never happened");
         }
 
-        return totals.FailedCount > 0 || missing.Count > 0 ? 1 : 0;
+        return totals.FailedSeedCount > 0 || missing.Count > 0 ? 1 : 0;
     }
 
     private static void ReportFailure(ChurnRun run, ChurnMode? mode, TextWriter output)

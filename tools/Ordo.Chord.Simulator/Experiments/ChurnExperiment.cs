@@ -17,21 +17,21 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
     private const double LargeRingLookupsPerSecond = 20;
 
     /// <summary>The highest rate of the paper.</summary>
-    private const double MaxPaperRate = 0.10;
+    private const double MaxPaperChurnRate = 0.10;
 
     private static readonly TimeSpan PaperDuration = TimeSpan.FromHours(2);
     private static readonly TimeSpan LargeRingDuration = TimeSpan.FromMinutes(30);
     private static readonly TimeSpan MinDuration = TimeSpan.FromMinutes(10);
 
     /// <summary>The rates of figure 12, and two beyond.</summary>
-    public static double[] DefaultRates =>
-        [0.01, 0.02, 0.03, 0.04, 0.05, 0.06, 0.07, 0.08, 0.09, MaxPaperRate, 0.20, 0.40];
+    public static double[] DefaultChurnRates =>
+        [0.01, 0.02, 0.03, 0.04, 0.05, 0.06, 0.07, 0.08, 0.09, MaxPaperChurnRate, 0.20, 0.40];
 
     /// <inheritdoc/>
     public string Name => "joins and crashes";
 
     /// <inheritdoc/>
-    public ReportSection Run(ExperimentScale scale)
+    public ReportSection Run(ExperimentSettings scale)
     {
         var small = rates
             .Select(rate =>
@@ -45,7 +45,7 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
             scale,
             new ChurnParameters(
                 scale.NodeCount,
-                MaxPaperRate * scale.NodeCount / PaperNodeCount,
+                MaxPaperChurnRate * scale.NodeCount / PaperNodeCount,
                 LargeRingLookupsPerSecond,
                 ScaleDuration(scale, LargeRingDuration)
             )
@@ -56,53 +56,53 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                 + $"{small[0].Parameters.Duration.TotalMinutes} minutes of simulated time after ten minutes of the same. Each node looks at its neighbours every 15 to 45 s, evenly spread, and at one finger as often. "
                 + "**Failed**: a lookup that ends without a node, or with one that was the first living member behind the place neither when the lookup began nor when it ended. A node is a member from the instant when it says so itself. "
                 + "**Delayed**: a lookup with one time-out or more. Lookups whose own node ended before them are not counted. "
-                + $"The last row is a ring of {NumberText.FormatGrouped(scale.NodeCount)} nodes with as many joins and crashes for each node as {PaperNodeCount} nodes have at R = {NumberText.FormatFixed(MaxPaperRate)}, for {large.Parameters.Duration.TotalMinutes} minutes.",
+                + $"The last row is a ring of {NumberText.FormatGrouped(scale.NodeCount)} nodes with as many joins and crashes for each node as {PaperNodeCount} nodes have at R = {NumberText.FormatFixed(MaxPaperChurnRate)}, for {large.Parameters.Duration.TotalMinutes} minutes.",
             "Figure 12 (500 nodes, R = 0.01 to 0.10, one lookup each second, two hours, all fingers renewed every 30 s on average; right is the current successor of the key): the failure rate grows with R. A lookup there fails as soon as it meets a dead "
                 + "node, since nothing is asked twice, so its failures correspond to our *delayed* lookups and not to our failed ones. The paper's own estimate, with paths of 5 nodes and k dead ones, is 5·k/500, about 3 % at R = 0.10; what it "
                 + "measured is near that and slightly worse. Ours renew one finger in 30 s and not all, so that more dead nodes are met.",
             [ToTable([.. small, large])],
             [
-                new ChartFile("churn.svg", CreateFailureChart(small.FindAll(IsPaperConfiguration))),
-                new ChartFile("churn-paths.svg", CreatePathChart(small.FindAll(IsPaperConfiguration))),
+                new ChartFile("churn.svg", CreateLookupFailureChart(small.FindAll(IsPaperConfiguration))),
+                new ChartFile("churn-paths.svg", CreatePathLengthChart(small.FindAll(IsPaperConfiguration))),
             ],
             [
                 new AcceptanceCriterion(
                     $"Failed lookups with {PaperNodeCount} nodes at each rate of the paper up to 0.10/s",
                     "0",
-                    $"{small.Where(IsPaperConfiguration).Sum(static measurement => measurement.Result.Lookups.FailedCount)} of {NumberText.FormatGrouped(small.Where(IsPaperConfiguration).Sum(static measurement => measurement.Result.Lookups.Count))}",
+                    $"{small.Where(IsPaperConfiguration).Sum(static measurement => measurement.Result.LookupStatistics.FailedCount)} of {NumberText.FormatGrouped(small.Where(IsPaperConfiguration).Sum(static measurement => measurement.Result.LookupStatistics.Count))}",
                     small
                         .Where(IsPaperConfiguration)
-                        .All(static measurement => measurement.Result.Lookups.FailedCount == 0)
+                        .All(static measurement => measurement.Result.LookupStatistics.FailedCount == 0)
                 ),
                 new AcceptanceCriterion(
                     $"Failed lookups with {NumberText.FormatGrouped(scale.NodeCount)} nodes at the same churn of each node, {NumberText.FormatFixed(large.Parameters.ChurnRate)}/s",
                     "0",
-                    $"{large.Result.Lookups.FailedCount} of {NumberText.FormatGrouped(large.Result.Lookups.Count)}",
-                    large.Result.Lookups.FailedCount == 0
+                    $"{large.Result.LookupStatistics.FailedCount} of {NumberText.FormatGrouped(large.Result.LookupStatistics.Count)}",
+                    large.Result.LookupStatistics.FailedCount == 0
                 ),
             ]
         );
     }
 
-    private static TimeSpan ScaleDuration(ExperimentScale scale, TimeSpan fullDuration) =>
-        fullDuration * Math.Min(1, (double)scale.NodeCount / ExperimentScale.PaperNodeCount) is var duration
+    private static TimeSpan ScaleDuration(ExperimentSettings scale, TimeSpan fullDuration) =>
+        fullDuration * Math.Min(1, (double)scale.NodeCount / ExperimentSettings.PaperNodeCount) is var duration
         && duration > MinDuration
             ? duration
             : MinDuration;
 
     private static bool IsPaperConfiguration(Measurement measurement) =>
-        measurement.Parameters is { NodeCount: PaperNodeCount, ChurnRate: <= MaxPaperRate };
+        measurement.Parameters is { NodeCount: PaperNodeCount, ChurnRate: <= MaxPaperChurnRate };
 
-    private static Measurement Measure(ExperimentScale scale, ChurnParameters parameters)
+    private static Measurement Measure(ExperimentSettings scale, ChurnParameters parameters)
     {
-        scale.Progress.WriteLine(
+        scale.ProgressWriter.WriteLine(
             $"  {parameters.NodeCount} nodes, {NumberText.FormatFixed(parameters.ChurnRate)}/s join and crash"
         );
         return new Measurement(parameters, PoissonChurnSimulation.Run(scale.Seed, parameters));
     }
 
     private static double EstimatePaperFailureRate(ChurnParameters parameters) =>
-        5 * parameters.ChurnRate * PaperSetup.MaintenanceInterval.TotalSeconds / parameters.NodeCount;
+        5 * parameters.ChurnRate * ChordPaperSetup.MaintenanceInterval.TotalSeconds / parameters.NodeCount;
 
     private static ReportTable ToTable(List<Measurement> measurements) =>
         new(
@@ -127,14 +127,14 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                             NumberText.FormatFixed(measurement.Parameters.ChurnRate),
                             NumberText.FormatGrouped(measurement.Result.JoinCount),
                             NumberText.FormatGrouped(measurement.Result.CrashCount),
-                            NumberText.FormatGrouped(measurement.Result.Lookups.Count),
-                            NumberText.FormatGrouped(measurement.Result.Lookups.FailedCount),
-                            NumberText.FormatPercent(measurement.Result.Lookups.DelayedFraction),
+                            NumberText.FormatGrouped(measurement.Result.LookupStatistics.Count),
+                            NumberText.FormatGrouped(measurement.Result.LookupStatistics.FailedCount),
+                            NumberText.FormatPercent(measurement.Result.LookupStatistics.FractionWithTimeouts),
                             IsPaperConfiguration(measurement)
                                 ? NumberText.FormatPercent(EstimatePaperFailureRate(measurement.Parameters))
                                 : "–",
-                            FormatDistribution(measurement.Result.Lookups.PathLengths),
-                            FormatDistribution(measurement.Result.Lookups.Timeouts),
+                            FormatDistribution(measurement.Result.LookupStatistics.PathLengths),
+                            FormatDistribution(measurement.Result.LookupStatistics.TimeoutsPerLookup),
                             FormatVerdict(measurement),
                         ]
                 ),
@@ -142,24 +142,24 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
         );
 
     private static string FormatVerdict(Measurement measurement) =>
-        (measurement.Result.Lookups.FailedCount, measurement.Parameters) switch
+        (measurement.Result.LookupStatistics.FailedCount, measurement.Parameters) switch
         {
             (0, _) => "holds",
-            (_, { NodeCount: PaperNodeCount, ChurnRate: > MaxPaperRate }) => "no bar",
+            (_, { NodeCount: PaperNodeCount, ChurnRate: > MaxPaperChurnRate }) => "no bar",
             _ => "**missed**",
         };
 
     private static string FormatDistribution(Distribution distribution) =>
         $"{NumberText.FormatFixed(distribution.Mean)} ({distribution.Percentile(0.01)}, {distribution.Percentile(0.99)})";
 
-    private static Chart CreateFailureChart(List<Measurement> measurements) =>
+    private static Chart CreateLookupFailureChart(List<Measurement> measurements) =>
         new(
             "Lookups while nodes join and crash",
             "Failed and delayed lookups over the rate of joins and of crashes in a ring of 500 nodes. The more nodes crash the more lookups meet a dead node, and go round it.",
             ChartAxis.FromZero("joins each second, and crashes each second", measurements[^1].Parameters.ChurnRate),
             ChartAxis.FromZero(
                 "part of the lookups",
-                measurements.Max(static measurement => measurement.Result.Lookups.DelayedFraction),
+                measurements.Max(static measurement => measurement.Result.LookupStatistics.FractionWithTimeouts),
                 " %",
                 100
             ),
@@ -170,7 +170,7 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                     [
                         .. measurements.Select(static measurement => new ChartPoint(
                             measurement.Parameters.ChurnRate,
-                            measurement.Result.Lookups.FailedFraction
+                            measurement.Result.LookupStatistics.FailedFraction
                         )),
                     ]
                 ),
@@ -180,7 +180,7 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                     [
                         .. measurements.Select(static measurement => new ChartPoint(
                             measurement.Parameters.ChurnRate,
-                            measurement.Result.Lookups.DelayedFraction
+                            measurement.Result.LookupStatistics.FractionWithTimeouts
                         )),
                     ]
                 ),
@@ -197,7 +197,7 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
             ]
         );
 
-    private static Chart CreatePathChart(List<Measurement> measurements) =>
+    private static Chart CreatePathLengthChart(List<Measurement> measurements) =>
         new(
             "Paths and time-outs while nodes join and crash",
             "Mean path length and mean number of time-outs of a lookup with their 1st and 99th percentiles over the rate of joins and of crashes: the paths stay as they are in a ring at rest.",
@@ -206,8 +206,8 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                 "nodes, of each lookup",
                 measurements.Max(static measurement =>
                     Math.Max(
-                        measurement.Result.Lookups.PathLengths.Percentile(0.99),
-                        measurement.Result.Lookups.Timeouts.Percentile(0.99)
+                        measurement.Result.LookupStatistics.PathLengths.Percentile(0.99),
+                        measurement.Result.LookupStatistics.TimeoutsPerLookup.Percentile(0.99)
                     )
                 )
             ),
@@ -217,7 +217,7 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                     ChartLineKind.Measured,
                     [
                         .. measurements.Select(static measurement =>
-                            ToPoint(measurement, measurement.Result.Lookups.PathLengths)
+                            ToPoint(measurement, measurement.Result.LookupStatistics.PathLengths)
                         ),
                     ]
                 ),
@@ -226,7 +226,7 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                     ChartLineKind.Measured,
                     [
                         .. measurements.Select(static measurement =>
-                            ToPoint(measurement, measurement.Result.Lookups.Timeouts)
+                            ToPoint(measurement, measurement.Result.LookupStatistics.TimeoutsPerLookup)
                         ),
                     ]
                 ),

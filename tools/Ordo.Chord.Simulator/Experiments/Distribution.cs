@@ -3,7 +3,7 @@ namespace Ordo.Chord.Simulator.Experiments;
 /// <summary>Many whole numbers and what is said of them: mean, percentiles, how often each occurs.</summary>
 internal sealed class Distribution
 {
-    private readonly SortedDictionary<int, long> _counts = [];
+    private readonly SortedDictionary<int, long> _countsByValue = [];
     private double _sum;
 
     /// <summary>How many numbers there are.</summary>
@@ -16,12 +16,12 @@ internal sealed class Distribution
     public double Mean => Count == 0 ? 0 : _sum / Count;
 
     /// <summary>How often each number occurs, the smallest number first.</summary>
-    public IReadOnlyDictionary<int, long> Counts => _counts;
+    public IReadOnlyDictionary<int, long> CountsByValue => _countsByValue;
 
     /// <summary>Adds a number, 0 or more.</summary>
     public void Add(int value)
     {
-        _counts[value] = _counts.GetValueOrDefault(value) + 1;
+        _countsByValue[value] = _countsByValue.GetValueOrDefault(value) + 1;
         _sum += value;
         Count++;
         Max = Math.Max(Max, value);
@@ -31,7 +31,7 @@ internal sealed class Distribution
     public int Percentile(double fraction)
     {
         long cumulativeCount = 0;
-        foreach (var (value, count) in _counts)
+        foreach (var (value, count) in _countsByValue)
         {
             cumulativeCount += count;
             if (cumulativeCount >= fraction * Count)

@@ -19,7 +19,7 @@ internal static class ExperimentReport
         """;
 
     /// <summary>Writes the page and its charts into a folder.</summary>
-    public static void Write(string folder, ExperimentScale scale, IReadOnlyList<ReportSection> sections)
+    public static void Write(string folder, ExperimentSettings scale, IReadOnlyList<ReportSection> sections)
     {
         Directory.CreateDirectory(folder);
         foreach (var chartFile in sections.SelectMany(static section => section.Charts))
@@ -34,7 +34,7 @@ internal static class ExperimentReport
     }
 
     /// <summary>The page.</summary>
-    public static string FormatMarkdown(ExperimentScale scale, IReadOnlyList<ReportSection> sections)
+    public static string FormatMarkdown(ExperimentSettings scale, IReadOnlyList<ReportSection> sections)
     {
         var page = new StringBuilder(Introduction.ReplaceLineEndings("\n"));
         page.Append($"\nN = {Charts.NumberText.FormatGrouped(scale.NodeCount)}, seed {scale.Seed}.\n\n");

@@ -21,20 +21,20 @@ internal static class ExperimentsCommand
         new KeysPerNodeExperiment(),
         new VirtualNodesExperiment(),
         new MassFailureExperiment(),
-        new ChurnExperiment(ChurnExperiment.DefaultRates),
+        new ChurnExperiment(ChurnExperiment.DefaultChurnRates),
     ];
 
     /// <summary>Runs the command. 0: every bar holds; 1: one does not; 2: the command line cannot be read.</summary>
     public static int Run(string[] args)
     {
-        var (nodes, seed, folder) = (ExperimentScale.PaperNodeCount, 1UL, DefaultFolder);
+        var (nodes, seed, folder) = (ExperimentSettings.PaperNodeCount, 1UL, DefaultFolder);
         for (var i = 0; i < args.Length; i += 2)
         {
             var value = i + 1 < args.Length ? args[i + 1] : "";
             var isValid = args[i] switch
             {
                 "--nodes" => int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out nodes)
-                    && nodes >= ExperimentScale.MinNodeCount,
+                    && nodes >= ExperimentSettings.MinNodeCount,
                 "--seed" => ulong.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out seed),
                 "--out" => (folder = value).Length > 0,
                 _ => false,
@@ -46,22 +46,22 @@ internal static class ExperimentsCommand
             }
         }
 
-        return Run(new ExperimentScale(nodes, seed, Console.Error), folder);
+        return Run(new ExperimentSettings(nodes, seed, Console.Error), folder);
     }
 
-    private static int Run(ExperimentScale scale, string folder)
+    private static int Run(ExperimentSettings scale, string folder)
     {
         var stopwatch = Stopwatch.StartNew();
         var sections = new List<ReportSection>();
         foreach (var experiment in AllExperiments)
         {
-            scale.Progress.WriteLine($"{experiment.Name} ({stopwatch.Elapsed.TotalSeconds:F0} s)");
+            scale.ProgressWriter.WriteLine($"{experiment.Name} ({stopwatch.Elapsed.TotalSeconds:F0} s)");
             sections.Add(experiment.Run(scale));
         }
 
         ExperimentReport.Write(folder, scale, sections);
         using var process = Process.GetCurrentProcess();
-        scale.Progress.WriteLine(
+        scale.ProgressWriter.WriteLine(
             $"done in {stopwatch.Elapsed.TotalSeconds:F0} s, {process.PeakWorkingSet64 >> 20} MiB at most"
         );
         var criteria = sections.SelectMany(static section => section.Criteria).ToList();

@@ -3,8 +3,8 @@ namespace Ordo.Chord.Simulator.Experiments;
 /// <summary>How large the experiments are, and where their chance comes from.</summary>
 /// <param name="NodeCount">N: how many nodes the large rings have. 64 or more.</param>
 /// <param name="Seed">The seed.</param>
-/// <param name="Progress">Where it is told how far they are.</param>
-internal sealed record ExperimentScale(int NodeCount, ulong Seed, TextWriter Progress)
+/// <param name="ProgressWriter">Where it is told how far they are.</param>
+internal sealed record ExperimentSettings(int NodeCount, ulong Seed, TextWriter ProgressWriter)
 {
     /// <summary>The smallest ring with enough nodes for what is measured.</summary>
     public const int MinNodeCount = 64;
@@ -13,7 +13,7 @@ internal sealed record ExperimentScale(int NodeCount, ulong Seed, TextWriter Pro
     public const int PaperNodeCount = 10_000;
 
     /// <summary>A number of lookups or keys, fewer for smaller rings.</summary>
-    public int ScaleCount(int fullCount) => Math.Max(1, (int)((long)fullCount * NodeCount / PaperNodeCount));
+    public int ScaleByNodeCount(int fullCount) => Math.Max(1, (int)((long)fullCount * NodeCount / PaperNodeCount));
 }
 
 /// <summary>One question that is put to rings of many nodes.</summary>
@@ -23,5 +23,5 @@ internal interface IExperiment
     string Name { get; }
 
     /// <summary>Runs it.</summary>
-    ReportSection Run(ExperimentScale scale);
+    ReportSection Run(ExperimentSettings scale);
 }

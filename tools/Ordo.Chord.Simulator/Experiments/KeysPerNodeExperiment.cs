@@ -16,7 +16,7 @@ internal sealed class KeysPerNodeExperiment : IExperiment
     public string Name => "keys per node";
 
     /// <inheritdoc/>
-    public ReportSection Run(ExperimentScale scale)
+    public ReportSection Run(ExperimentSettings scale)
     {
         var loads = Measure(scale);
         var histogram = loads[HistogramLoadLevel - 1].KeysPerNode;
@@ -55,7 +55,7 @@ internal sealed class KeysPerNodeExperiment : IExperiment
                 ),
             ],
             [
-                new ChartFile("keys-per-node.svg", CreateGrowthChart(loads)),
+                new ChartFile("keys-per-node.svg", CreateKeysPerNodeChart(loads)),
                 new ChartFile("keys-per-node-distribution.svg", CreateHistogramChart(loads[HistogramLoadLevel - 1])),
             ],
             []
@@ -66,17 +66,20 @@ internal sealed class KeysPerNodeExperiment : IExperiment
     internal static string FormatMultipleOfMean(double value, double mean) =>
         NumberText.FormatFixed(value / mean, 1) + "×";
 
-    private static KeyLoad[] Measure(ExperimentScale scale)
+    private static KeyDistributionResult[] Measure(ExperimentSettings scale)
     {
-        var loads = new KeyLoad[LoadLevelCount];
+        var loads = new KeyDistributionResult[LoadLevelCount];
         for (var level = 0; level < LoadLevelCount; level++)
         {
-            loads[level] = new KeyLoad((level + 1) * KeysPerNodeIncrement * scale.NodeCount, new Distribution());
+            loads[level] = new KeyDistributionResult(
+                (level + 1) * KeysPerNodeIncrement * scale.NodeCount,
+                new Distribution()
+            );
         }
 
         for (var repeat = 0; repeat < RepetitionCount; repeat++)
         {
-            scale.Progress.WriteLine($"  ring {repeat + 1} of {RepetitionCount}");
+            scale.ProgressWriter.WriteLine($"  ring {repeat + 1} of {RepetitionCount}");
             var placement = new KeyPlacement(scale.NodeCount, 1, (scale.Seed * RepetitionCount) + (ulong)repeat);
             foreach (var load in loads)
             {
@@ -88,7 +91,7 @@ internal sealed class KeysPerNodeExperiment : IExperiment
         return loads;
     }
 
-    private static IReadOnlyList<string> ToRow(KeyLoad load) =>
+    private static IReadOnlyList<string> ToRow(KeyDistributionResult load) =>
         [
             NumberText.FormatGrouped(load.KeyCount),
             NumberText.FormatFixed(load.KeysPerNode.Mean, 0),
@@ -99,7 +102,7 @@ internal sealed class KeysPerNodeExperiment : IExperiment
             FormatMultipleOfMean(load.KeysPerNode.Max, load.KeysPerNode.Mean),
         ];
 
-    private static Chart CreateGrowthChart(KeyLoad[] loads) =>
+    private static Chart CreateKeysPerNodeChart(KeyDistributionResult[] loads) =>
         new(
             "Keys per node",
             "Mean, 1st and 99th percentile of the number of keys on a node over the number of keys in the ring. The spread grows in step with the mean; some nodes have no key at all.",
@@ -131,11 +134,11 @@ internal sealed class KeysPerNodeExperiment : IExperiment
             ]
         );
 
-    private static Chart CreateHistogramChart(KeyLoad load)
+    private static Chart CreateHistogramChart(KeyDistributionResult load)
     {
         var binWidth = Math.Max(1, load.KeysPerNode.Percentile(0.999) / 60);
         var bins = load
-            .KeysPerNode.Counts.GroupBy(pair => pair.Key / binWidth)
+            .KeysPerNode.CountsByValue.GroupBy(pair => pair.Key / binWidth)
             .Where(bin => bin.Key * binWidth <= load.KeysPerNode.Percentile(0.999))
             .Select(bin => new ChartPoint(
                 (bin.Key * binWidth) + ((binWidth - 1) / 2.0),
@@ -163,5 +166,5 @@ internal sealed class KeysPerNodeExperiment : IExperiment
         );
     }
 
-    private sealed record KeyLoad(int KeyCount, Distribution KeysPerNode);
+    private sealed record KeyDistributionResult(int KeyCount, Distribution KeysPerNode);
 }

@@ -12,7 +12,7 @@ internal sealed class LookupStatistics
     public Distribution PathLengths { get; } = new();
 
     /// <summary>The time-outs.</summary>
-    public Distribution Timeouts { get; } = new();
+    public Distribution TimeoutsPerLookup { get; } = new();
 
     /// <summary>How many ended with a node that is not the owner.</summary>
     public int IncorrectOwnerCount { get; private set; }
@@ -30,7 +30,8 @@ internal sealed class LookupStatistics
     public double FailedFraction => Count == 0 ? 0 : (double)FailedCount / Count;
 
     /// <summary>The part of the lookups that met a dead node.</summary>
-    public double DelayedFraction => Count == 0 ? 0 : 1 - ((double)Timeouts.Counts.GetValueOrDefault(0) / Count);
+    public double FractionWithTimeouts =>
+        Count == 0 ? 0 : 1 - ((double)TimeoutsPerLookup.CountsByValue.GetValueOrDefault(0) / Count);
 
     /// <summary>Adds a lookup that has ended.</summary>
     /// <param name="result">What it found.</param>
@@ -38,7 +39,7 @@ internal sealed class LookupStatistics
     public void Add(LookupResult result, bool isCorrect)
     {
         PathLengths.Add(result.Path.Count);
-        Timeouts.Add(result.TimeoutCount);
+        TimeoutsPerLookup.Add(result.TimeoutCount);
         if (result.Owner is null)
         {
             NoOwnerCount++;

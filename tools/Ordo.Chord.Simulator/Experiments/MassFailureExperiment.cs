@@ -25,10 +25,10 @@ internal sealed class MassFailureExperiment : IExperiment
     private static readonly TimeSpan StabilizeInterval = TimeSpan.FromMinutes(2);
 
     /// <summary>When the nodes die: what a node does at its start is over by then.</summary>
-    private static readonly TimeSpan FailureDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DelayBeforeFailure = TimeSpan.FromSeconds(1);
 
     /// <summary>Before the first node of all looks at its neighbours.</summary>
-    private static readonly TimeSpan LookupWindow = (StabilizeInterval / 2) - (FailureDelay * 2);
+    private static readonly TimeSpan LookupWindow = (StabilizeInterval / 2) - (DelayBeforeFailure * 2);
 
     private static readonly TimeSpan StabilizationTimeout = TimeSpan.FromHours(2);
 
@@ -38,19 +38,19 @@ internal sealed class MassFailureExperiment : IExperiment
     public string Name => "mass failure";
 
     /// <inheritdoc/>
-    public ReportSection Run(ExperimentScale scale)
+    public ReportSection Run(ExperimentSettings scale)
     {
-        var lookups = Math.Max(MinLookupCount, scale.ScaleCount(PaperLookupCount));
+        var lookups = Math.Max(MinLookupCount, scale.ScaleByNodeCount(PaperLookupCount));
         var measurements = new List<Measurement>();
         foreach (var fraction in FailureFractions)
         {
-            scale.Progress.WriteLine($"  {NumberText.FormatPercent(fraction, 0)} of {scale.NodeCount} nodes die");
+            scale.ProgressWriter.WriteLine($"  {NumberText.FormatPercent(fraction, 0)} of {scale.NodeCount} nodes die");
             measurements.Add(new FailureTrial(scale.Seed, scale.NodeCount).KillAndMeasure(fraction, lookups));
         }
 
         return new ReportSection(
             "A part of the nodes dies at once",
-            $"A ring of {NumberText.FormatGrouped(scale.NodeCount)} nodes at rest, each with {PaperSetup.GetSuccessorListLength(scale.NodeCount)} successors (2·log₂N). A part p of them, chosen at random, ends without a word. Then {NumberText.FormatGrouped(lookups)} "
+            $"A ring of {NumberText.FormatGrouped(scale.NodeCount)} nodes at rest, each with {ChordPaperSetup.GetSuccessorListLength(scale.NodeCount)} successors (2·log₂N). A part p of them, chosen at random, ends without a word. Then {NumberText.FormatGrouped(lookups)} "
                 + "lookups of random places begin, from living nodes chosen at random. **Before**: all at the same instant, and all end before the first node looks at its neighbours (here every 1 to 3 minutes), so that the dead stand in every table; a lookup "
                 + "is right when it ends with the first living node behind the place, and it fails with any other node or with none. **After**: when every living node knows the living ones before and behind it. "
                 + $"**Lost**: the part of the places whose owner has died, so that a key there is gone when it has one copy; with {ReplicationFactor} copies it is gone when its owner and the {ReplicationFactor - 1} nodes behind are dead.",
@@ -58,7 +58,7 @@ internal sealed class MassFailureExperiment : IExperiment
                 + "on top of that. Theorems 7 and 8: with lists of O(log N) successors and every node dead with probability ½, lookups find the nearest living successor with high probability, in O(log N). The table compares with these.",
             [ToTable(measurements)],
             [
-                new ChartFile("mass-failure.svg", CreatePathChart(measurements)),
+                new ChartFile("mass-failure.svg", CreatePathLengthChart(measurements)),
                 new ChartFile("mass-failure-keys.svg", CreateKeyLossChart(measurements)),
             ],
             [
@@ -97,7 +97,7 @@ internal sealed class MassFailureExperiment : IExperiment
                             NumberText.FormatCompact(measurement.FailureFraction),
                             NumberText.FormatGrouped(measurement.BeforeStabilization.FailedCount),
                             FormatDistribution(measurement.BeforeStabilization.PathLengths),
-                            FormatDistribution(measurement.BeforeStabilization.Timeouts),
+                            FormatDistribution(measurement.BeforeStabilization.TimeoutsPerLookup),
                             measurement.FailureFraction == 0
                                 ? "–"
                                 : $"{NumberText.FormatFixed(measurement.StabilizationTime.TotalMinutes, 0)} min",
@@ -118,7 +118,7 @@ internal sealed class MassFailureExperiment : IExperiment
     private static string FormatDistribution(Distribution distribution) =>
         $"{NumberText.FormatFixed(distribution.Mean)} ({distribution.Percentile(0.01)}, {distribution.Percentile(0.99)})";
 
-    private static Chart CreatePathChart(List<Measurement> measurements) =>
+    private static Chart CreatePathLengthChart(List<Measurement> measurements) =>
         new(
             "Lookups before anybody has noticed the dead",
             "Path length and time-outs of a lookup, mean with 1st and 99th percentile, over the part of the nodes that has died. Paths grow a little, time-outs faster; no lookup fails.",
@@ -127,7 +127,7 @@ internal sealed class MassFailureExperiment : IExperiment
                 "nodes, of each lookup",
                 measurements.Max(static measurement =>
                     Math.Max(
-                        measurement.BeforeStabilization.Timeouts.Percentile(0.99),
+                        measurement.BeforeStabilization.TimeoutsPerLookup.Percentile(0.99),
                         measurement.BeforeStabilization.PathLengths.Percentile(0.99)
                     )
                 )
@@ -147,7 +147,7 @@ internal sealed class MassFailureExperiment : IExperiment
                     ChartLineKind.Measured,
                     [
                         .. measurements.Select(static measurement =>
-                            ToPoint(measurement, measurement.BeforeStabilization.Timeouts)
+                            ToPoint(measurement, measurement.BeforeStabilization.TimeoutsPerLookup)
                         ),
                     ]
                 ),
@@ -235,9 +235,9 @@ internal sealed class MassFailureExperiment : IExperiment
 
         public FailureTrial(ulong seed, int nodes)
         {
-            _world = PaperSetup.CreateWorld(
+            _world = ChordPaperSetup.CreateWorld(
                 seed,
-                PaperSetup.CreateOptions(PaperSetup.GetSuccessorListLength(nodes)) with
+                ChordPaperSetup.CreateOptions(ChordPaperSetup.GetSuccessorListLength(nodes)) with
                 {
                     StabilizeInterval = StabilizeInterval,
                     FixFingersInterval = StabilizeInterval,
@@ -252,25 +252,25 @@ internal sealed class MassFailureExperiment : IExperiment
 
         public Measurement KillAndMeasure(double fraction, int lookups)
         {
-            _world.RunFor(FailureDelay);
+            _world.RunFor(DelayBeforeFailure);
             var failedAt = _world.Now;
             KillRandomNodes((int)Math.Round(fraction * _nodes.Length));
             var keyIds = new RingId[lookups];
             for (var i = 0; i < lookups; i++)
             {
-                keyIds[i] = PaperSetup.PickRandomId(_random);
+                keyIds[i] = ChordPaperSetup.PickRandomId(_random);
             }
 
             var before = RunLookups(keyIds);
-            _world.RunUntil(IsStabilized, StabilizationTimeout, PaperSetup.MaintenanceInterval);
+            _world.RunUntil(IsStabilized, StabilizationTimeout, ChordPaperSetup.MaintenanceInterval);
             var stabilizationTime = _world.Now - failedAt;
             return new Measurement(
                 fraction,
                 before,
                 RunLookups(keyIds),
                 stabilizationTime,
-                ComputeLostFraction(keyIds, 1),
-                ComputeLostFraction(keyIds, ReplicationFactor)
+                ComputeLostKeyFraction(keyIds, 1),
+                ComputeLostKeyFraction(keyIds, ReplicationFactor)
             );
         }
 
@@ -281,7 +281,7 @@ internal sealed class MassFailureExperiment : IExperiment
             {
                 var other = i + _random.Next(shuffled.Length - i);
                 (shuffled[i], shuffled[other]) = (shuffled[other], shuffled[i]);
-                _world.Kill(_nodes[shuffled[i]].Host, resetsConnections: false);
+                _world.KillHost(_nodes[shuffled[i]].Host, resetsConnections: false);
             }
 
             _survivors = Array.FindAll(_nodes, static node => node.IsAlive);
@@ -311,7 +311,7 @@ internal sealed class MassFailureExperiment : IExperiment
         {
             for (var i = 0; i < _survivors.Length; i++)
             {
-                var table = _survivors[i].Machine.Table;
+                var table = _survivors[i].ChordNode.RoutingTable;
                 if (
                     table.Successor != _survivorRefs[(i + 1) % _survivorRefs.Length]
                     || table.Predecessor != _survivorRefs[(i + _survivorRefs.Length - 1) % _survivorRefs.Length]
@@ -324,7 +324,7 @@ internal sealed class MassFailureExperiment : IExperiment
             return true;
         }
 
-        private double ComputeLostFraction(RingId[] keyIds, int replicationFactor)
+        private double ComputeLostKeyFraction(RingId[] keyIds, int replicationFactor)
         {
             var ids = Array.ConvertAll(_nodes, static node => node.Self.Id);
             var lost = 0;

@@ -10,7 +10,7 @@ namespace Ordo.Chord.Simulator.Experiments;
 /// </summary>
 internal sealed class PathLengthExperiment : IExperiment
 {
-    private const int MinSizeExponent = 3;
+    private const int MinRingSizeLog2 = 3;
 
     /// <summary>The mean path may be so much longer than ½·log₂N.</summary>
     private const double MeanPathTolerance = 0.5;
@@ -21,17 +21,17 @@ internal sealed class PathLengthExperiment : IExperiment
     public string Name => "path length";
 
     /// <inheritdoc/>
-    public ReportSection Run(ExperimentScale scale)
+    public ReportSection Run(ExperimentSettings scale)
     {
         var measurements = new List<Measurement>();
         foreach (var nodes in GetRingSizes(scale.NodeCount))
         {
-            scale.Progress.WriteLine($"  {nodes} nodes");
-            var lookups = Math.Max(2000, scale.ScaleCount(PaperLookupCount));
+            scale.ProgressWriter.WriteLine($"  {nodes} nodes");
+            var lookups = Math.Max(2000, scale.ScaleByNodeCount(PaperLookupCount));
             measurements.Add(
                 new Measurement(
                     nodes,
-                    Measure(scale.Seed, nodes, lookups, PaperSetup.GetSuccessorListLength(nodes)),
+                    Measure(scale.Seed, nodes, lookups, ChordPaperSetup.GetSuccessorListLength(nodes)),
                     Measure(scale.Seed, nodes, lookups, 1)
                 )
             );
@@ -46,7 +46,7 @@ internal sealed class PathLengthExperiment : IExperiment
             "The paper defines the path length as the number of nodes traversed, and finds that it is about ½·log₂N in the mean (figure 10a, 2³ to 2¹⁴ nodes); lists of successors are not part of it.",
             [ToTable(measurements)],
             [
-                new ChartFile("path-length.svg", CreateGrowthChart(measurements)),
+                new ChartFile("path-length.svg", CreatePathLengthChart(measurements)),
                 new ChartFile("path-length-distribution.svg", CreateHistogramChart(large)),
             ],
             [ToCriterion(large)]
@@ -57,7 +57,7 @@ internal sealed class PathLengthExperiment : IExperiment
     {
         var maxExponent = BitOperations.Log2((uint)nodes - 1) + 1;
         return Enumerable
-            .Range(MinSizeExponent, maxExponent - MinSizeExponent + 1)
+            .Range(MinRingSizeLog2, maxExponent - MinRingSizeLog2 + 1)
             .Select(static exponent => 1 << exponent)
             .Append(nodes)
             .Distinct()
@@ -66,19 +66,19 @@ internal sealed class PathLengthExperiment : IExperiment
 
     private static LookupStatistics Measure(ulong seed, int nodes, int lookups, int successors)
     {
-        var world = PaperSetup.CreateWorld(seed, PaperSetup.CreateOptions(successors));
+        var world = ChordPaperSetup.CreateWorld(seed, ChordPaperSetup.CreateOptions(successors));
         var ring = StableRingBuilder.Build(world, nodes);
         var refs = Array.ConvertAll(ring, static node => node.Self);
         var random = new SeededRandom(world.Random.NextUInt64());
         var statistics = new LookupStatistics();
         for (var i = 0; i < lookups; i++)
         {
-            var keyId = PaperSetup.PickRandomId(random);
+            var keyId = ChordPaperSetup.PickRandomId(random);
             var owner = StableRingBuilder.FindOwner(refs, keyId);
             ring[random.Next(nodes)].FindSuccessor(keyId, result => statistics.Add(result, result.Owner == owner));
         }
 
-        world.RunFor(PaperSetup.MaintenanceInterval / 3);
+        world.RunFor(ChordPaperSetup.MaintenanceInterval / 3);
         return statistics.Count == lookups && statistics.FailedCount == 0
             ? statistics
             : throw new Ordo.Simulation.InvariantViolationException(
@@ -104,7 +104,7 @@ internal sealed class PathLengthExperiment : IExperiment
                         [
                             NumberText.FormatGrouped(measurement.NodeCount),
                             FormatDistribution(measurement.WithSuccessorList.PathLengths),
-                            NumberText.FormatGrouped(PaperSetup.GetSuccessorListLength(measurement.NodeCount)),
+                            NumberText.FormatGrouped(ChordPaperSetup.GetSuccessorListLength(measurement.NodeCount)),
                             FormatDistribution(measurement.WithSingleSuccessor.PathLengths),
                             NumberText.FormatFixed(measurement.ExpectedPathLength),
                             NumberText.FormatFixed(measurement.ExpectedPathLength + MeanPathTolerance),
@@ -125,7 +125,7 @@ internal sealed class PathLengthExperiment : IExperiment
             measurement.WithSuccessorList.PathLengths.Mean <= measurement.ExpectedPathLength + MeanPathTolerance
         );
 
-    private static Chart CreateGrowthChart(List<Measurement> measurements)
+    private static Chart CreatePathLengthChart(List<Measurement> measurements)
     {
         var maxValue = measurements.Max(static measurement =>
             Math.Max(
@@ -143,7 +143,7 @@ internal sealed class PathLengthExperiment : IExperiment
         return new Chart(
             "Path length and number of nodes",
             "Mean path length of lookups with their 1st and 99th percentiles over the number of nodes. It grows with the logarithm of the number of nodes; with lists of successors it stays below half of that logarithm.",
-            new ChartAxis("nodes on the ring, N", MinSizeExponent - 0.4, ticks[^1].Value + 0.4, ticks),
+            new ChartAxis("nodes on the ring, N", MinRingSizeLog2 - 0.4, ticks[^1].Value + 0.4, ticks),
             ChartAxis.FromZero("nodes asked", maxValue),
             [
                 new ChartLine(
@@ -214,9 +214,9 @@ internal sealed class PathLengthExperiment : IExperiment
         );
 
     private static ChartPoint[] ToHistogramPoints(Distribution paths) =>
-        [.. paths.Counts.Select(pair => new ChartPoint(pair.Key, (double)pair.Value / paths.Count))];
+        [.. paths.CountsByValue.Select(pair => new ChartPoint(pair.Key, (double)pair.Value / paths.Count))];
 
-    private static double GetMaxFrequency(Distribution paths) => (double)paths.Counts.Values.Max() / paths.Count;
+    private static double GetMaxFrequency(Distribution paths) => (double)paths.CountsByValue.Values.Max() / paths.Count;
 
     /// <summary>What was measured in rings of one size.</summary>
     private sealed record Measurement(

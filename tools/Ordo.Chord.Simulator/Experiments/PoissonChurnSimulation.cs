@@ -35,9 +35,9 @@ internal sealed class PoissonChurnSimulation
     private PoissonChurnSimulation(ulong seed, ChurnParameters parameters)
     {
         _parameters = parameters;
-        _world = PaperSetup.CreateWorld(
+        _world = ChordPaperSetup.CreateWorld(
             seed,
-            PaperSetup.CreateOptions(PaperSetup.GetSuccessorListLength(parameters.NodeCount))
+            ChordPaperSetup.CreateOptions(ChordPaperSetup.GetSuccessorListLength(parameters.NodeCount))
         );
         _members = [.. StableRingBuilder.Build(_world, parameters.NodeCount)];
         _random = new SeededRandom(_world.Random.NextUInt64());
@@ -46,13 +46,13 @@ internal sealed class PoissonChurnSimulation
     }
 
     /// <summary>The lookups that have ended.</summary>
-    public LookupStatistics Lookups { get; } = new();
+    public LookupStatistics LookupStatistics { get; } = new();
 
     /// <summary>How many lookups began.</summary>
     public int StartedLookupCount { get; private set; }
 
     /// <summary>How many began at a node that ended before them; they are not counted.</summary>
-    public long AbandonedLookupCount => StartedLookupCount - Lookups.Count;
+    public long AbandonedLookupCount => StartedLookupCount - LookupStatistics.Count;
 
     /// <summary>How many nodes became members.</summary>
     public int JoinCount { get; private set; }
@@ -93,7 +93,7 @@ internal sealed class PoissonChurnSimulation
 
     private void JoinNewNode()
     {
-        PromoteJoinedNodes();
+        MoveJoinedNodesToMembers();
         var node = _world.AddNode();
         _joining.Add(node);
         node.Join(PickMember().Self);
@@ -101,11 +101,11 @@ internal sealed class PoissonChurnSimulation
 
     private void CrashRandomMember()
     {
-        PromoteJoinedNodes();
+        MoveJoinedNodesToMembers();
         if (_members.Count > 1)
         {
             var index = _random.Next(_members.Count);
-            _world.Kill(_members[index].Host, resetsConnections: false);
+            _world.KillHost(_members[index].Host, resetsConnections: false);
             _members.RemoveAt(index);
             CrashCount++;
         }
@@ -113,8 +113,8 @@ internal sealed class PoissonChurnSimulation
 
     private void StartLookup()
     {
-        PromoteJoinedNodes();
-        var keyId = PaperSetup.PickRandomId(_random);
+        MoveJoinedNodesToMembers();
+        var keyId = ChordPaperSetup.PickRandomId(_random);
         var origin = PickMember();
         if (_world.Now < _measureFrom)
         {
@@ -126,19 +126,22 @@ internal sealed class PoissonChurnSimulation
         var ownerAtStart = FindOwner(keyId);
         origin.FindSuccessor(keyId, result =>
         {
-            PromoteJoinedNodes();
-            Lookups.Add(result, result.Owner is { } owner && (owner == ownerAtStart || owner == FindOwner(keyId)));
+            MoveJoinedNodesToMembers();
+            LookupStatistics.Add(
+                result,
+                result.Owner is { } owner && (owner == ownerAtStart || owner == FindOwner(keyId))
+            );
         });
     }
 
     private SimulatedChordNode PickMember() => _members[_random.Next(_members.Count)];
 
     /// <summary>Counts the nodes that have become members since the last call.</summary>
-    private void PromoteJoinedNodes()
+    private void MoveJoinedNodesToMembers()
     {
         for (var i = _joining.Count - 1; i >= 0; i--)
         {
-            if (_joining[i].Machine.State == NodeState.Member)
+            if (_joining[i].ChordNode.State == NodeState.Member)
             {
                 _members.Insert(FindSuccessorIndex(_joining[i].Self.Id), _joining[i]);
                 _joining.RemoveAt(i);

@@ -15,12 +15,12 @@ internal sealed class VirtualNodesExperiment : IExperiment
     public string Name => "virtual nodes";
 
     /// <inheritdoc/>
-    public ReportSection Run(ExperimentScale scale)
+    public ReportSection Run(ExperimentSettings scale)
     {
         var loads = new List<(int VirtualNodes, Distribution KeysPerHost)>();
         foreach (var count in VirtualNodeCounts)
         {
-            scale.Progress.WriteLine($"  {count} for each process");
+            scale.ProgressWriter.WriteLine($"  {count} for each process");
             var placement = new KeyPlacement(scale.NodeCount, count, scale.Seed);
             var keysPerHost = new Distribution();
             placement.AddKeysUpTo(MeanKeysPerHost * scale.NodeCount);

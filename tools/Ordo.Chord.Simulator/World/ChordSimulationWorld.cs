@@ -111,7 +111,7 @@ internal sealed class ChordSimulationWorld
     /// <param name="resetsConnections">
     /// Whether those who know it see their connections break; else they find out by its silence.
     /// </param>
-    public void Kill(SimulatedChordHost host, bool resetsConnections)
+    public void KillHost(SimulatedChordHost host, bool resetsConnections)
     {
         Trace.WriteLine($"{host.Address} dies {(resetsConnections ? "with its connections" : "silently")}");
         host.Terminate(resetsConnections);
@@ -133,15 +133,15 @@ internal sealed class ChordSimulationWorld
         }
     }
 
-    /// <summary>Lets a process stand still until <see cref="Resume"/>.</summary>
-    public void Pause(SimulatedChordHost host)
+    /// <summary>Lets a process stand still until <see cref="ResumeHost"/>.</summary>
+    public void PauseHost(SimulatedChordHost host)
     {
         Trace.WriteLine($"{host.Address} stands still");
         host.Pause();
     }
 
     /// <summary>Lets a process go on.</summary>
-    public void Resume(SimulatedChordHost host)
+    public void ResumeHost(SimulatedChordHost host)
     {
         Trace.WriteLine($"{host.Address} goes on");
         host.Resume();
@@ -209,7 +209,7 @@ internal sealed class ChordSimulationWorld
     {
         foreach (var node in host.Nodes)
         {
-            var table = node.Machine.Table;
+            var table = node.ChordNode.RoutingTable;
             if (table.Predecessor?.Address == address)
             {
                 return true;

@@ -31,7 +31,7 @@ internal sealed class SimulatedChordHost(ChordSimulationWorld world, int number,
     /// <summary>
     /// Whether a message to the ended process comes back as a broken connection; else it is lost without a sign.
     /// </summary>
-    public bool ResetsConnections { get; private set; }
+    public bool ResetsConnectionsWhenDown { get; private set; }
 
     /// <summary>Which life it lives: what was sent to an earlier one does not arrive.</summary>
     public int Incarnation { get; private set; }
@@ -64,7 +64,7 @@ internal sealed class SimulatedChordHost(ChordSimulationWorld world, int number,
     {
         IsRunning = false;
         IsPaused = false;
-        ResetsConnections = resetsConnections;
+        ResetsConnectionsWhenDown = resetsConnections;
         _bufferedMessages.Clear();
         _nodes.Clear();
     }
@@ -103,7 +103,7 @@ internal sealed class SimulatedChordHost(ChordSimulationWorld world, int number,
         var isForAnyNode = envelope.To.Id == RingId.Zero && envelope.Message is RingRequest;
         foreach (var node in _nodes)
         {
-            if (node.Self.Id == envelope.To.Id || (isForAnyNode && node.Machine.State == NodeState.Member))
+            if (node.Self.Id == envelope.To.Id || (isForAnyNode && node.ChordNode.State == NodeState.Member))
             {
                 node.Receive(envelope);
                 return;

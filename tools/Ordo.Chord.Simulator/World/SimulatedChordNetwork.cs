@@ -10,11 +10,11 @@ namespace Ordo.Chord.Simulator;
 internal sealed class SimulatedChordNetwork(ChordSimulationWorld world, NetworkProfile profile, SeededRandom random)
 {
     /// <summary>More than any world has hosts, so that each pair of hosts has its own link number.</summary>
-    private const long LinksPerHost = 1_000_003;
+    private const long LinkKeyMultiplier = 1_000_003;
 
     private static readonly TimeSpan LoopbackLatency = TimeSpan.FromMicroseconds(20);
 
-    private readonly Dictionary<long, long> _lastArrivals = [];
+    private readonly Dictionary<long, long> _lastArrivalTimeByLink = [];
     private readonly Stack<InFlightMessage> _messagePool = new();
 
     /// <summary>How messages travel; it may change while the world runs.</summary>
@@ -91,8 +91,8 @@ internal sealed class SimulatedChordNetwork(ChordSimulationWorld world, NetworkP
         if (Profile.PreservesOrder)
         {
             ref var last = ref System.Runtime.InteropServices.CollectionsMarshal.GetValueRefOrAddDefault(
-                _lastArrivals,
-                (from.Number * LinksPerHost) + to.Number,
+                _lastArrivalTimeByLink,
+                (from.Number * LinkKeyMultiplier) + to.Number,
                 out _
             );
             arrivesAt = new Instant(last = Math.Max(last, arrivesAt.Microseconds));
@@ -109,7 +109,7 @@ internal sealed class SimulatedChordNetwork(ChordSimulationWorld world, NetworkP
         if (!to.IsRunning || to.Incarnation != incarnation)
         {
             UndeliverableCount++;
-            if (to.ResetsConnections)
+            if (to.ResetsConnectionsWhenDown)
             {
                 world.BreakConnection(from, to.Address);
             }

@@ -25,7 +25,7 @@ internal sealed class SimulatedChordNode
 
     public SimulatedChordNode(ChordSimulationWorld world, SimulatedChordHost host, ChordNode machine)
     {
-        (_world, Host, Machine) = (world, host, machine);
+        (_world, Host, ChordNode) = (world, host, machine);
         _incarnation = host.Incarnation;
         _timerCallback = OnTimer;
     }
@@ -34,21 +34,21 @@ internal sealed class SimulatedChordNode
     public SimulatedChordHost Host { get; }
 
     /// <summary>The machine itself.</summary>
-    public ChordNode Machine { get; }
+    public ChordNode ChordNode { get; }
 
     /// <summary>Who it is.</summary>
-    public NodeRef Self => Machine.Self;
+    public NodeRef Self => ChordNode.Self;
 
     /// <summary>Whether its process runs in the life in which this node began.</summary>
     public bool IsAlive => Host.IsRunning && Host.Incarnation == _incarnation;
 
     /// <summary>Whether it is on the ring.</summary>
-    public bool IsOnRing => IsAlive && Machine.State is NodeState.Member or NodeState.Leaving;
+    public bool IsOnRing => IsAlive && ChordNode.State is NodeState.Member or NodeState.Leaving;
 
     /// <summary>Begins a ring of one.</summary>
     public void CreateRing()
     {
-        Machine.Create(_world.Now);
+        ChordNode.CreateRing(_world.Now);
         DrainOutbox();
     }
 
@@ -56,7 +56,7 @@ internal sealed class SimulatedChordNode
     public void Join(NodeRef seedNode)
     {
         _world.Trace.WriteLine($"{Self.Address} joins through {seedNode.Address}");
-        Machine.Join(_world.Now, seedNode);
+        ChordNode.Join(_world.Now, seedNode);
         DrainOutbox();
     }
 
@@ -64,7 +64,7 @@ internal sealed class SimulatedChordNode
     public void Leave()
     {
         _world.Trace.WriteLine($"{Self.Address} leaves");
-        Machine.Leave(_world.Now);
+        ChordNode.Leave(_world.Now);
         DrainOutbox();
     }
 
@@ -73,9 +73,9 @@ internal sealed class SimulatedChordNode
     /// <param name="key">The key.</param>
     /// <param name="text">The text to be saved.</param>
     /// <param name="onCompleted">Called with the outcome; never, if the node ends before.</param>
-    public void Submit(OperationKind kind, string key, string? text, Action<OperationOutcome> onCompleted)
+    public void SubmitOperation(OperationKind kind, string key, string? text, Action<OperationOutcome> onCompleted)
     {
-        var requestId = Machine.Submit(_world.Now, kind, key, text);
+        var requestId = ChordNode.SubmitOperation(_world.Now, kind, key, text);
         _pendingCallbacks.Add(requestId, onCompleted);
         DrainOutbox();
     }
@@ -83,7 +83,7 @@ internal sealed class SimulatedChordNode
     /// <summary>Looks a place up step by step.</summary>
     public void FindSuccessor(RingId keyId, Action<LookupResult> onCompleted)
     {
-        Machine.FindSuccessor(_world.Now, keyId, onCompleted);
+        ChordNode.FindSuccessor(_world.Now, keyId, onCompleted);
         DrainOutbox();
     }
 
@@ -93,29 +93,29 @@ internal sealed class SimulatedChordNode
         _world.Trace.WriteLine(
             $"{envelope.From.Address} → {envelope.To.Address}: {MessageFormatter.Format(envelope.Message)}"
         );
-        Machine.Receive(_world.Now, envelope.From, envelope.Message);
+        ChordNode.Receive(_world.Now, envelope.From, envelope.Message);
         DrainOutbox();
     }
 
     /// <summary>The connection to an address broke.</summary>
     public void OnConnectionLost(string address)
     {
-        Machine.OnConnectionLost(_world.Now, address);
+        ChordNode.OnConnectionLost(_world.Now, address);
         DrainOutbox();
     }
 
     /// <summary>Lets the machine do whatever needs to be driven from outside, and takes what follows.</summary>
-    public void Execute(Action<ChordNode, Instant> action)
+    public void InvokeAndDrainOutbox(Action<ChordNode, Instant> action)
     {
-        action(Machine, _world.Now);
+        action(ChordNode, _world.Now);
         DrainOutbox();
     }
 
     /// <summary>Sees to it that the machine is called when it wants to be.</summary>
     public void ScheduleTimer()
     {
-        var next = Instant.Max(Machine.NextTick, _world.Now);
-        if (Machine.NextTick != Instant.DistantFuture && (next < _timerDueAt || _timerDueAt < _world.Now))
+        var next = Instant.Max(ChordNode.NextTickAt, _world.Now);
+        if (ChordNode.NextTickAt != Instant.DistantFuture && (next < _timerDueAt || _timerDueAt < _world.Now))
         {
             _timerDueAt = next;
             _world.Events.ScheduleAt(next, _timerCallback);
@@ -141,13 +141,13 @@ internal sealed class SimulatedChordNode
         }
 
         _timerDueAt = Instant.DistantFuture;
-        Machine.Tick(_world.Now);
+        ChordNode.Tick(_world.Now);
         DrainOutbox();
     }
 
     private void DrainOutbox()
     {
-        var outbox = Machine.Outbox;
+        var outbox = ChordNode.Outbox;
         foreach (var envelope in outbox.Messages)
         {
             _world.Network.Send(Host, envelope);

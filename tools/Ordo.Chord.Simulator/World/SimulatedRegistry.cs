@@ -10,7 +10,7 @@ internal sealed class SimulatedRegistry(ChordSimulationWorld world)
     private static readonly TimeSpan DeregistrationDelay = TimeSpan.FromSeconds(3);
     private static readonly HashSet<string> ClassicAddresses = [];
 
-    private readonly List<SimulatedChordNode> _table = [];
+    private readonly List<SimulatedChordNode> _registeredNodes = [];
 
     /// <summary>A node to which nobody in the table has answered yet; null when there is none.</summary>
     public SimulatedChordNode? NodeWithUnreachablePeers { get; set; }
@@ -21,7 +21,7 @@ internal sealed class SimulatedRegistry(ChordSimulationWorld world)
     public void Register(SimulatedChordNode node, bool canReachPeers = true)
     {
         NodeWithUnreachablePeers = canReachPeers ? NodeWithUnreachablePeers : node;
-        _table.Add(node);
+        _registeredNodes.Add(node);
         world.Trace.WriteLine($"{node.Self.Address} is registered");
         node.Host.Pause();
         BroadcastTable();
@@ -31,7 +31,7 @@ internal sealed class SimulatedRegistry(ChordSimulationWorld world)
     /// <summary>Takes a place back.</summary>
     public void Deregister(SimulatedChordNode node)
     {
-        if (_table.Remove(node))
+        if (_registeredNodes.Remove(node))
         {
             world.Trace.WriteLine($"{node.Self.Address} is in the registry no more");
             BroadcastTable();
@@ -44,7 +44,7 @@ internal sealed class SimulatedRegistry(ChordSimulationWorld world)
             {
                 world.Events.ScheduleAfter(DeregistrationDelay, () => Deregister(node));
             }
-            else if (_table.Contains(node))
+            else if (_registeredNodes.Contains(node))
             {
                 SendTable(node);
                 SchedulePoll(node);
@@ -53,7 +53,7 @@ internal sealed class SimulatedRegistry(ChordSimulationWorld world)
 
     private void BroadcastTable()
     {
-        foreach (var node in _table)
+        foreach (var node in _registeredNodes)
         {
             SendTable(node);
         }
@@ -62,15 +62,15 @@ internal sealed class SimulatedRegistry(ChordSimulationWorld world)
     private void SendTable(SimulatedChordNode node) =>
         world.Events.ScheduleAfter(world.Network.PickLatency() + node.Host.ExtraLatency, () =>
         {
-            if (node.IsAlive && _table.Contains(node))
+            if (node.IsAlive && _registeredNodes.Contains(node))
             {
-                var others = _table.ConvertAll(registered => registered.Self);
+                var others = _registeredNodes.ConvertAll(registered => registered.Self);
                 others.Remove(node.Self);
                 others.Sort(static (left, right) => left.Id.CompareTo(right.Id));
                 var predecessor = others.FindLast(other => other.Id < node.Self.Id)
                     ?? (others.Count > 0 ? others[^1] : null);
-                var isFirst = node.Machine.State == Ordo.Chord.Core.Maintenance.NodeState.NotJoined;
-                node.Execute(
+                var isFirst = node.ChordNode.State == Ordo.Chord.Core.Maintenance.NodeState.NotJoined;
+                node.InvokeAndDrainOutbox(
                     (machine, now) =>
                         machine.ApplyRegistryTable(
                             now,

@@ -32,7 +32,7 @@ internal static class StableRingBuilder
         var refs = Array.ConvertAll(nodes, static node => node.Self);
         for (var i = 0; i < nodes.Length; i++)
         {
-            var (index, machine) = (i, nodes[i].Machine);
+            var (index, machine) = (i, nodes[i].ChordNode);
             var successors = new NodeRef[Math.Min(world.Options.SuccessorListLength, nodes.Length - 1)];
             for (var j = 0; j < successors.Length; j++)
             {
@@ -40,7 +40,7 @@ internal static class StableRingBuilder
             }
 
             nodes[i]
-                .Execute(
+                .InvokeAndDrainOutbox(
                     (node, now) =>
                         node.InitializeRoutingTable(
                             now,

@@ -20,14 +20,14 @@ internal sealed class ClusterTimeChecker(int memberCount, bool isRestored = fals
     private (Instant Time, long ClusterTimeMs)? _firstSample;
     private (Instant Time, long ClusterTimeMs)? _firstFaultFreeSample;
     private (Instant Time, long ClusterTimeMs) _lastSample;
-    private Instant _faultFreeFrom = Instant.DistantFuture;
+    private Instant _faultsEndAt = Instant.DistantFuture;
 
     /// <summary>A command took effect, and the cluster had an age by then.</summary>
     public void OnApplied(Instant now, long clusterTimeMs)
     {
         _lastSample = (now, clusterTimeMs);
         _firstSample ??= (isRestored ? default : now, clusterTimeMs);
-        _firstFaultFreeSample ??= now >= _faultFreeFrom ? _lastSample : null;
+        _firstFaultFreeSample ??= now >= _faultsEndAt ? _lastSample : null;
         var (start, startMs) = _firstSample.Value;
         if (memberCount > 1 && clusterTimeMs - startMs > (MaxClockRate * (now - start).TotalMilliseconds) + ToleranceMs)
         {
@@ -39,7 +39,7 @@ internal sealed class ClusterTimeChecker(int memberCount, bool isRestored = fals
     }
 
     /// <summary>From an instant on there are no faults.</summary>
-    public void SetFaultFreeFrom(Instant instant) => _faultFreeFrom = instant;
+    public void SetFaultsEndTime(Instant instant) => _faultsEndAt = instant;
 
     /// <summary>Everything is over.</summary>
     public void CheckFinalState()

@@ -9,7 +9,7 @@ namespace Ordo.Simulation;
 /// </summary>
 internal sealed class DurabilityChecker
 {
-    private readonly Dictionary<MemberId, DurableLog> _disks = []; // A replaced one is another one.
+    private readonly Dictionary<MemberId, DurableLog> _durableLogs = []; // A replaced one is another one.
 
     /// <summary>
     /// What one disk holds for certain: everything up to a snapshot, and the terms of the entries behind.
@@ -18,27 +18,27 @@ internal sealed class DurabilityChecker
     {
         public LogIndex SnapshotIndex { get; set; }
 
-        public List<Term> Terms { get; } = [];
+        public List<Term> EntryTerms { get; } = [];
 
-        public bool Contains(LogIndex index, Term term) =>
-            index <= SnapshotIndex || (index.Value <= Terms.Count && Terms[(int)index.Value - 1] == term);
+        public bool ContainsEntry(LogIndex index, Term term) =>
+            index <= SnapshotIndex || (index.Value <= EntryTerms.Count && EntryTerms[(int)index.Value - 1] == term);
 
         /// <summary>Entries follow an index; a gap before them is what a snapshot covers.</summary>
         public void WriteEntries(LogIndex previousIndex, ReadOnlySpan<RaftEntry> entries)
         {
-            if (previousIndex.Value < Terms.Count)
+            if (previousIndex.Value < EntryTerms.Count)
             {
-                Terms.RemoveRange((int)previousIndex.Value, Terms.Count - (int)previousIndex.Value);
+                EntryTerms.RemoveRange((int)previousIndex.Value, EntryTerms.Count - (int)previousIndex.Value);
             }
 
-            while (Terms.Count < previousIndex.Value)
+            while (EntryTerms.Count < previousIndex.Value)
             {
-                Terms.Add(default);
+                EntryTerms.Add(default);
             }
 
             foreach (ref readonly var entry in entries)
             {
-                Terms.Add(entry.Term);
+                EntryTerms.Add(entry.Term);
             }
         }
     }
@@ -59,12 +59,13 @@ internal sealed class DurabilityChecker
     {
         if (
             !memberships.Any(members =>
-                members.Voters.Count(voter => GetDurableLog(voter).Contains(index, term)) > members.Voters.Count / 2
+                members.Voters.Count(voter => GetDurableLog(voter).ContainsEntry(index, term))
+                > members.Voters.Count / 2
             )
         )
         {
-            var flushedOn = _disks
-                .Where(disk => disk.Value.Contains(index, term))
+            var flushedOn = _durableLogs
+                .Where(disk => disk.Value.ContainsEntry(index, term))
                 .Select(disk => $"M{disk.Key.Value}/{disk.Key.Generation}");
             throw new InvariantViolationException(
                 nameof(DurabilityChecker),
@@ -88,16 +89,16 @@ internal sealed class DurabilityChecker
         var beforeRestart = GetDurableLog(member);
         var recovered = new DurableLog { SnapshotIndex = snapshotIndex };
         recovered.WriteEntries(snapshotIndex, entries);
-        _disks[member] = recovered;
-        for (var index = committed.LastIndex; index > snapshotIndex; index -= 1)
+        _durableLogs[member] = recovered;
+        for (var index = committed.LastCommittedIndex; index > snapshotIndex; index -= 1)
         {
             var term = committed.TermAt(index);
-            if (!beforeRestart.Contains(index, term))
+            if (!beforeRestart.ContainsEntry(index, term))
             {
                 continue;
             }
 
-            if (!recovered.Contains(index, term))
+            if (!recovered.ContainsEntry(index, term))
             {
                 throw new InvariantViolationException(
                     nameof(DurabilityChecker),
@@ -111,9 +112,9 @@ internal sealed class DurabilityChecker
 
     private DurableLog GetDurableLog(MemberId member)
     {
-        if (!_disks.TryGetValue(member, out var disk))
+        if (!_durableLogs.TryGetValue(member, out var disk))
         {
-            _disks[member] = disk = new DurableLog();
+            _durableLogs[member] = disk = new DurableLog();
         }
 
         return disk;

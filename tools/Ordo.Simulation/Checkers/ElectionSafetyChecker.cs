@@ -9,15 +9,15 @@ namespace Ordo.Simulation;
 /// </summary>
 internal sealed class ElectionSafetyChecker
 {
-    private readonly Dictionary<Term, (MemberId Member, ulong Incarnation)> _leaders = [];
+    private readonly Dictionary<Term, (MemberId Member, ulong Incarnation)> _leadersByTerm = [];
     private readonly Dictionary<(Term Term, MemberId Voter), MemberId> _votes = [];
 
     /// <summary>A member takes itself for the leader of a term.</summary>
     public void OnBecameLeader(Term term, MemberId member, ulong incarnation)
     {
-        if (!_leaders.TryAdd(term, (member, incarnation)) && _leaders[term] != (member, incarnation))
+        if (!_leadersByTerm.TryAdd(term, (member, incarnation)) && _leadersByTerm[term] != (member, incarnation))
         {
-            var (firstLeader, firstIncarnation) = _leaders[term];
+            var (firstLeader, firstIncarnation) = _leadersByTerm[term];
             throw new InvariantViolationException(
                 nameof(ElectionSafetyChecker),
                 $"term {term} is led by M{firstLeader} (boot {firstIncarnation}) and by M{member} (boot {incarnation})"

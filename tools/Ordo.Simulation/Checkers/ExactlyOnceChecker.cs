@@ -15,7 +15,7 @@ internal sealed class ExactlyOnceChecker
     private readonly Dictionary<
         (MemberId Member, ulong Incarnation, string Name, int Count),
         RequestCounts
-    > _plainRequestCounts = [];
+    > _atMostOnceRequestCounts = [];
 
     /// <summary>
     /// Requests without key and session at one life of a member: how many took effect, and how many may have.
@@ -42,7 +42,7 @@ internal sealed class ExactlyOnceChecker
         };
 
     /// <summary>Checks only the origin, for a command whose keys and sessions are misused on purpose.</summary>
-    public void CheckOrigin(CommandExecution execution)
+    public void CheckCommandNumberIsConsecutive(CommandExecution execution)
     {
         var envelope = execution.Envelope;
         var incarnation = (envelope.Origin.Member, envelope.Origin.Incarnation);
@@ -59,7 +59,7 @@ internal sealed class ExactlyOnceChecker
     /// <summary>A command took effect.</summary>
     public void OnApplied(CommandExecution execution)
     {
-        CheckOrigin(execution);
+        CheckCommandNumberIsConsecutive(execution);
         var envelope = execution.Envelope;
         if (envelope.Session is { } session)
         {
@@ -102,7 +102,12 @@ internal sealed class ExactlyOnceChecker
     }
 
     /// <summary>A request without key and session ended: with an answer, or with an unknown outcome.</summary>
-    public void OnPlainRequestCompleted(MemberId member, ulong incarnation, NextIdsCommand command, bool acknowledged)
+    public void OnAtMostOnceRequestCompleted(
+        MemberId member,
+        ulong incarnation,
+        NextIdsCommand command,
+        bool acknowledged
+    )
     {
         var counts = GetRequestCounts(member, incarnation, command.Name, command.Count);
         counts.Acknowledged += acknowledged ? 1 : 0;
@@ -121,7 +126,7 @@ internal sealed class ExactlyOnceChecker
     /// <summary>Everything is over: nothing took effect that nobody asked for or that was refused.</summary>
     public void CheckFinalState()
     {
-        foreach (var ((member, incarnation, name, count), counts) in _plainRequestCounts)
+        foreach (var ((member, incarnation, name, count), counts) in _atMostOnceRequestCounts)
         {
             if (counts.Applied < counts.Acknowledged || counts.Applied > counts.Acknowledged + counts.OutcomeUnknown)
             {
@@ -190,9 +195,9 @@ internal sealed class ExactlyOnceChecker
 
     private RequestCounts GetRequestCounts(MemberId member, ulong incarnation, string name, int count)
     {
-        if (!_plainRequestCounts.TryGetValue((member, incarnation, name, count), out var counts))
+        if (!_atMostOnceRequestCounts.TryGetValue((member, incarnation, name, count), out var counts))
         {
-            _plainRequestCounts[(member, incarnation, name, count)] = counts = new RequestCounts();
+            _atMostOnceRequestCounts[(member, incarnation, name, count)] = counts = new RequestCounts();
         }
 
         return counts;

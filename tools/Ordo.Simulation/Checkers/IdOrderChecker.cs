@@ -9,7 +9,7 @@ namespace Ordo.Simulation;
 internal sealed class IdOrderChecker
 {
     private readonly Dictionary<string, (long Last, long Step)> _sequences = [];
-    private readonly Dictionary<(string Name, long First), CommandExecution> _issued = [];
+    private readonly Dictionary<(string Name, long First), CommandExecution> _executionsByFirstId = [];
     private readonly HashSet<ulong> _acknowledgedPositions = [];
 
     /// <summary>A command took effect.</summary>
@@ -35,9 +35,9 @@ internal sealed class IdOrderChecker
     public CommandExecution CheckResponse(string name, in CommandResult result)
     {
         if (
-            !_issued.TryGetValue((name, result.FirstValue), out var execution)
+            !_executionsByFirstId.TryGetValue((name, result.FirstValue), out var execution)
             || execution.Result.LastValue != result.LastValue
-            || execution.Result.Step != result.Step
+            || execution.Result.SequenceStep != result.SequenceStep
         )
         {
             throw new InvariantViolationException(
@@ -61,7 +61,11 @@ internal sealed class IdOrderChecker
     {
         var result = execution.Result;
         var (last, step) = _sequences.GetValueOrDefault(next.Name, (0, 1)); // An unknown sequence is created by its first id.
-        if (result.FirstValue != last + step || result.Step != step || result.LastValue != last + (next.Count * step))
+        if (
+            result.FirstValue != last + step
+            || result.SequenceStep != step
+            || result.LastValue != last + (next.Count * step)
+        )
         {
             throw new InvariantViolationException(
                 nameof(IdOrderChecker),
@@ -70,6 +74,6 @@ internal sealed class IdOrderChecker
         }
 
         _sequences[next.Name] = (result.LastValue, step);
-        _issued[(next.Name, result.FirstValue)] = execution;
+        _executionsByFirstId[(next.Name, result.FirstValue)] = execution;
     }
 }

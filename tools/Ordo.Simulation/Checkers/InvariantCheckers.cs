@@ -12,7 +12,7 @@ namespace Ordo.Simulation;
 internal sealed class InvariantCheckers
 {
     /// <summary>A reload copies the state of all clients, so it is rare enough to keep a seed fast.</summary>
-    private const double ReloadChance = 0.05;
+    private const double SnapshotReloadChance = 0.05;
 
     private readonly Func<OrdoState> _createState;
     private readonly OrdoState _referenceState;
@@ -25,15 +25,17 @@ internal sealed class InvariantCheckers
     /// <param name="restored">What the cluster starts with, if it is restored from a backup.</param>
     public InvariantCheckers(IReadOnlyList<MemberId> members, bool usesLocalLog, RestoredClusterState? restored = null)
     {
-        _createState = () => restored?.State.Load() ?? new OrdoState();
+        _createState = () => restored?.State.LoadState() ?? new OrdoState();
         _referenceState = _createState();
         StateConsistency = new StateConsistencyChecker(_referenceState.Position);
         _usesLocalLog = usesLocalLog;
         Durability = new DurabilityChecker();
-        MembershipChanges = new MembershipChangeChecker(restored?.Configuration.Membership ?? new Membership(members));
-        ClusterTime = new ClusterTimeChecker(members.Count, isRestored: restored is not null);
-        TopicReads = new TopicReadChecker(TopicOffsets);
-        ReplicaStates = new ReplicaStateChecker(TopicOffsets);
+        MembershipChangeChecker = new MembershipChangeChecker(
+            restored?.Configuration.Membership ?? new Membership(members)
+        );
+        ClusterTimeChecker = new ClusterTimeChecker(members.Count, isRestored: restored is not null);
+        TopicReadChecker = new TopicReadChecker(TopicOffsetChecker);
+        ReplicaStateChecker = new ReplicaStateChecker(TopicOffsetChecker);
         StateConsistency.AddReferenceHash(_referenceState.Hash);
         if (restored is not null)
         {
@@ -53,7 +55,7 @@ internal sealed class InvariantCheckers
 
     public DurabilityChecker Durability { get; }
 
-    public MembershipChangeChecker MembershipChanges { get; }
+    public MembershipChangeChecker MembershipChangeChecker { get; }
 
     public StateConsistencyChecker StateConsistency { get; }
 
@@ -66,26 +68,26 @@ internal sealed class InvariantCheckers
 
     public LinearizabilityChecker Linearizability { get; } = new();
 
-    public ReadValueChecker ReadValues { get; } = new();
+    public ReadValueChecker ReadValueChecker { get; } = new();
 
-    public TopicOffsetChecker TopicOffsets { get; } = new();
+    public TopicOffsetChecker TopicOffsetChecker { get; } = new();
 
-    public TopicReadChecker TopicReads { get; }
+    public TopicReadChecker TopicReadChecker { get; }
 
     public RetentionChecker Retention { get; } = new();
 
-    public ReplicaStateChecker ReplicaStates { get; }
+    public ReplicaStateChecker ReplicaStateChecker { get; }
 
-    public RegisterNumberChecker RegisterNumbers { get; } = new();
+    public RegisterNumberChecker RegisterNumberChecker { get; } = new();
 
-    public FeatureLevelChecker FeatureLevels { get; } = new();
+    public FeatureLevelChecker FeatureLevelChecker { get; } = new();
 
-    public ClusterTimeChecker ClusterTime { get; }
+    public ClusterTimeChecker ClusterTimeChecker { get; }
 
     public LivenessChecker Liveness { get; } = new();
 
     /// <summary>How many commands were executed.</summary>
-    public ulong Position => _referenceState.Position;
+    public ulong ReferenceStatePosition => _referenceState.Position;
 
     /// <summary>Adds the checkers for generated commands. Call it before the first entry is applied.</summary>
     public void EnableGeneratedCommandChecks(
@@ -94,7 +96,7 @@ internal sealed class InvariantCheckers
         Action<CommandExecution>? observer
     )
     {
-        SnapshotEquivalence = new SnapshotEquivalenceChecker(_createState, random, ReloadChance);
+        SnapshotEquivalence = new SnapshotEquivalenceChecker(_createState, random, SnapshotReloadChance);
         _onApplied = numbers.OnApplied + observer;
     }
 
@@ -106,20 +108,20 @@ internal sealed class InvariantCheckers
             return;
         }
 
-        MembershipChanges.OnCommitted(member, entry);
+        MembershipChangeChecker.OnCommitted(member, entry);
         if (_usesLocalLog)
         {
-            Durability.OnCommitted(member, entry.Index, entry.Term, MembershipChanges.PossibleMemberships);
+            Durability.OnCommitted(member, entry.Index, entry.Term, MembershipChangeChecker.PossibleMemberships);
         }
 
         if (entry.Kind == EntryKind.ConfigurationChange)
         {
-            FeatureLevels.OnLevelRaised(
+            FeatureLevelChecker.OnLevelRaised(
                 FeatureLevel.MembershipChanges,
                 _referenceState.Position + 1,
                 Membership.Read(entry.Command.Span).AllMembers
             );
-            _referenceState.ApplyConfiguration(entry.Command.Span);
+            _referenceState.ApplyClusterConfiguration(entry.Command.Span);
             SnapshotEquivalence?.OnMembersChanged(entry.Command.Span);
             StateConsistency.AddReferenceHash(_referenceState.Hash);
         }
@@ -143,22 +145,22 @@ internal sealed class InvariantCheckers
         }
 
         StateConsistency.AddReferenceHash(_referenceState.Hash);
-        ClusterTime.OnApplied(now, _referenceState.TimeMs);
+        ClusterTimeChecker.OnApplied(now, _referenceState.TimeMs);
         CommandCodec.TryRead(entry.Command.Span, out var envelope);
         var execution = new CommandExecution(_referenceState.Position, envelope!, applied.Result);
         SnapshotEquivalence?.OnApplied(entry.Command.Span, execution, _referenceState.Hash);
         _onApplied?.Invoke(execution);
         if (CommandGenerator.IsGenerated(execution.Envelope.Command))
         {
-            ExactlyOnce.CheckOrigin(execution); // The checkers below model only what the other clients do.
+            ExactlyOnce.CheckCommandNumberIsConsecutive(execution); // The checkers below model only what the other clients do.
             return;
         }
 
         IdOrder.OnApplied(execution);
         ExactlyOnce.OnApplied(execution);
-        RegisterNumbers.OnApplied(execution);
-        FeatureLevels.OnApplied(execution, MembershipChanges.Current.AllMembers);
-        TopicOffsets.OnApplied(execution);
+        RegisterNumberChecker.OnApplied(execution);
+        FeatureLevelChecker.OnApplied(execution, MembershipChangeChecker.CommittedMembership.AllMembers);
+        TopicOffsetChecker.OnApplied(execution);
         if (GetTopicName(execution.Envelope.Command) is { } name && _referenceState.Topics.Find(name) is { } topic)
         {
             Retention.OnApplied(execution, topic);
@@ -187,7 +189,7 @@ internal sealed class InvariantCheckers
         };
         if (name is not null)
         {
-            ReadValues.OnValueChanged(
+            ReadValueChecker.OnValueChanged(
                 name,
                 execution.Position,
                 _referenceState.Sequences.TryGet(name, out var info) ? info.LastId : null

@@ -10,8 +10,8 @@ namespace Ordo.Simulation;
 internal sealed class MembershipChangeChecker(Membership initial)
 {
     private readonly HashSet<MemberId> _removedMembers = [];
-    private readonly List<Membership> _observed = [];
-    private Membership _committed = initial;
+    private readonly List<Membership> _observedMemberships = [];
+    private Membership _committedMembership = initial;
 
     public MembershipChangeChecker(IReadOnlyList<MemberId> members)
         : this(new Membership(members)) { }
@@ -20,17 +20,17 @@ internal sealed class MembershipChangeChecker(Membership initial)
     /// The last one that was delivered, and those that were in some log and may come next: a leader counts by its own.
     /// </summary>
     public IEnumerable<Membership> PossibleMemberships =>
-        [_committed, .. _observed.Where(_committed.DiffersByAtMostOneVoter)];
+        [_committedMembership, .. _observedMemberships.Where(_committedMembership.DiffersByAtMostOneVoter)];
 
     /// <summary>Who takes part, by what was delivered.</summary>
-    public Membership Current => _committed;
+    public Membership CommittedMembership => _committedMembership;
 
     /// <summary>A member's log says who takes part.</summary>
     public void OnMembershipObserved(Membership members)
     {
-        if (!_observed.Exists(observed => observed.Voters.SequenceEqual(members.Voters)))
+        if (!_observedMemberships.Exists(observed => observed.Voters.SequenceEqual(members.Voters)))
         {
-            _observed.Add(members);
+            _observedMemberships.Add(members);
         }
     }
 
@@ -43,7 +43,7 @@ internal sealed class MembershipChangeChecker(Membership initial)
         }
 
         var changed = Membership.Read(entry.Command.Span);
-        if (!changed.DiffersByAtMostOneVoter(_committed))
+        if (!changed.DiffersByAtMostOneVoter(_committedMembership))
         {
             throw new InvariantViolationException(
                 nameof(MembershipChangeChecker),
@@ -51,7 +51,7 @@ internal sealed class MembershipChangeChecker(Membership initial)
             );
         }
 
-        _removedMembers.UnionWith(_committed.AllMembers.Except(changed.AllMembers));
+        _removedMembers.UnionWith(_committedMembership.AllMembers.Except(changed.AllMembers));
         if (changed.AllMembers.FirstOrDefault(_removedMembers.Contains) is { IsNone: false } returned)
         {
             throw new InvariantViolationException(
@@ -60,6 +60,6 @@ internal sealed class MembershipChangeChecker(Membership initial)
             );
         }
 
-        _committed = changed;
+        _committedMembership = changed;
     }
 }

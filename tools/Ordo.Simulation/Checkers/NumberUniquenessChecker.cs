@@ -9,7 +9,7 @@ namespace Ordo.Simulation;
 /// <remarks>This is also the operator's own record of the numbers in use, which outlives every cluster.</remarks>
 internal sealed class NumberUniquenessChecker
 {
-    private readonly Dictionary<CounterKey, (long Last, ulong Position)> _issued = [];
+    private readonly Dictionary<CounterKey, (long Last, ulong Position)> _lastIssuedByCounter = [];
     private readonly HashSet<CounterKey> _closedPeriods = [];
     private readonly HashSet<CounterKey> _countersInBackup = [];
     private readonly HashSet<string> _namesInBackup = [];
@@ -21,20 +21,21 @@ internal sealed class NumberUniquenessChecker
     public long MaxIdsIssuedAfterBackup { get; private set; }
 
     /// <summary>The last number that any cluster issued, or 0. The date is the default for a plain sequence.</summary>
-    public long GetLastIssued(string name, DateOnly date) => _issued.GetValueOrDefault(new CounterKey(name, date)).Last;
+    public long GetLastIssuedNumber(string name, DateOnly date) =>
+        _lastIssuedByCounter.GetValueOrDefault(new CounterKey(name, date)).Last;
 
     /// <summary>Whether a last number was stated for every sequence in use that the backup does not know.</summary>
-    public bool AreNewSequencesUpToDate(OrdoState state) =>
-        _issued
+    public bool CoversSequencesCreatedAfterBackup(OrdoState state) =>
+        _lastIssuedByCounter
             .Keys.Where(counter => !_namesInBackup.Contains(counter.Name))
             .GroupBy(counter => counter.Name)
-            .All(counters => counters.Any(counter => IsUpToDate(state, counter)));
+            .All(counters => counters.Any(counter => CoversLastIssuedNumber(state, counter)));
 
     /// <summary>Whether the last number was stated for every period in use that the backup does not know.</summary>
-    public bool AreNewPeriodsUpToDate(OrdoState state, string name) =>
-        _issued
+    public bool CoversPeriodsCreatedAfterBackup(OrdoState state, string name) =>
+        _lastIssuedByCounter
             .Keys.Where(counter => counter.Name == name && !_countersInBackup.Contains(counter))
-            .All(counter => IsUpToDate(state, counter));
+            .All(counter => CoversLastIssuedNumber(state, counter));
 
     /// <summary>A command took effect.</summary>
     public void OnApplied(CommandExecution execution)
@@ -46,16 +47,16 @@ internal sealed class NumberUniquenessChecker
 
         switch (execution.Envelope.Command)
         {
-            case NextIdsCommand next when IsPermanent(next.Name):
+            case NextIdsCommand next when IsPermanentSequence(next.Name):
                 OnIssued(new CounterKey(next.Name, default), execution);
                 break;
-            case IssueNumbersCommand issue when IsPermanent(issue.Name):
+            case IssueNumbersCommand issue when IsPermanentSequence(issue.Name):
                 OnIssued(new CounterKey(issue.Name, issue.Date), execution);
                 break;
-            case ClosePeriodCommand { IsClosed: true } close when IsPermanent(close.Name):
+            case ClosePeriodCommand { IsClosed: true } close when IsPermanentSequence(close.Name):
                 _closedPeriods.Add(CounterKey.ForPeriod(close.Name, close.Period));
                 break;
-            case ClosePeriodCommand reopen when IsPermanent(reopen.Name):
+            case ClosePeriodCommand reopen when IsPermanentSequence(reopen.Name):
                 _closedPeriods.Remove(CounterKey.ForPeriod(reopen.Name, reopen.Period));
                 break;
         }
@@ -68,16 +69,20 @@ internal sealed class NumberUniquenessChecker
         _countersInBackup.Clear();
         _namesInBackup.Clear();
         MaxIdsIssuedAfterBackup = 0;
-        foreach (var sequence in backup.Sequences.List("", int.MaxValue).Where(sequence => IsPermanent(sequence.Name)))
+        foreach (
+            var sequence in backup
+                .Sequences.List("", int.MaxValue)
+                .Where(sequence => IsPermanentSequence(sequence.Name))
+        )
         {
             _namesInBackup.Add(sequence.Name);
-            var (last, position) = _issued.GetValueOrDefault(new CounterKey(sequence.Name, default));
+            var (last, position) = _lastIssuedByCounter.GetValueOrDefault(new CounterKey(sequence.Name, default));
             if (position > backup.Position)
             {
                 MaxIdsIssuedAfterBackup = Math.Max(MaxIdsIssuedAfterBackup, last - sequence.LastId);
             }
 
-            foreach (var period in backup.Registers.Describe(sequence.Name)?.Periods ?? [])
+            foreach (var period in backup.Registers.DescribeRegister(sequence.Name)?.Periods ?? [])
             {
                 var counter = CounterKey.ForPeriod(sequence.Name, period.Name);
                 _countersInBackup.Add(counter);
@@ -88,16 +93,16 @@ internal sealed class NumberUniquenessChecker
             }
         }
 
-        IsBackupComplete = _issued.Values.All(issued => issued.Position <= backup.Position);
+        IsBackupComplete = _lastIssuedByCounter.Values.All(issued => issued.Position <= backup.Position);
     }
 
-    private static bool IsPermanent(string name) =>
-        name.StartsWith(CommandGenerator.PermanentPrefix, StringComparison.Ordinal);
+    private static bool IsPermanentSequence(string name) =>
+        name.StartsWith(CommandGenerator.PermanentNamePrefix, StringComparison.Ordinal);
 
-    private bool IsUpToDate(OrdoState state, CounterKey counter)
+    private bool CoversLastIssuedNumber(OrdoState state, CounterKey counter)
     {
-        var last = _issued[counter].Last;
-        return state.Registers.Describe(counter.Name) is { } register
+        var last = _lastIssuedByCounter[counter].Last;
+        return state.Registers.DescribeRegister(counter.Name) is { } register
             ? register.Periods.Any(period =>
                 CounterKey.ForPeriod(counter.Name, period.Name) == counter && period.LastId >= last
             )
@@ -107,8 +112,8 @@ internal sealed class NumberUniquenessChecker
     private void OnIssued(CounterKey counter, CommandExecution execution)
     {
         var result = execution.Result;
-        var number = $"{result.Template?.Format(result.FirstValue) ?? $"{result.FirstValue}"} of {counter.Name}";
-        if (_issued.TryGetValue(counter, out var earlier) && result.FirstValue <= earlier.Last)
+        var number = $"{result.NumberTemplate?.Format(result.FirstValue) ?? $"{result.FirstValue}"} of {counter.Name}";
+        if (_lastIssuedByCounter.TryGetValue(counter, out var earlier) && result.FirstValue <= earlier.Last)
         {
             throw new InvariantViolationException(
                 nameof(NumberUniquenessChecker),
@@ -124,7 +129,7 @@ internal sealed class NumberUniquenessChecker
             );
         }
 
-        _issued[counter] = (result.LastValue, execution.Position);
+        _lastIssuedByCounter[counter] = (result.LastValue, execution.Position);
     }
 
     /// <summary>A plain sequence, or one daily period of a register.</summary>

@@ -8,10 +8,10 @@ namespace Ordo.Simulation;
 /// </summary>
 internal sealed class RegisterNumberChecker
 {
-    private readonly Dictionary<string, bool> _issued = []; // By their texts; whether they are void.
-    private readonly Dictionary<int, (long Last, DateOnly Date)> _lastByYear = [];
+    private readonly Dictionary<string, bool> _issuedNumbers = []; // By their texts; whether they are void.
+    private readonly Dictionary<int, (long Last, DateOnly Date)> _lastNumberByYear = [];
     private readonly HashSet<string> _closedPeriods = [];
-    private readonly Dictionary<string, bool> _archived = [];
+    private readonly Dictionary<string, bool> _archivedNumbers = [];
 
     /// <summary>A command took effect.</summary>
     public void OnApplied(CommandExecution execution)
@@ -22,9 +22,9 @@ internal sealed class RegisterNumberChecker
             case IssueNumbersCommand when result is { Status: CommandStatus.Ok, IsReplayed: true }:
                 for (var id = result.FirstValue; id <= result.LastValue; id++)
                 {
-                    if (_issued.GetValueOrDefault(result.Template!.Format(id)))
+                    if (_issuedNumbers.GetValueOrDefault(result.NumberTemplate!.Format(id)))
                     {
-                        throw CreateViolation($"{result.Template.Format(id)} is void and was given again");
+                        throw CreateViolation($"{result.NumberTemplate.Format(id)} is void and was given again");
                     }
                 }
 
@@ -33,15 +33,15 @@ internal sealed class RegisterNumberChecker
                 OnNumbersIssued(issue, result, execution.Position);
                 break;
             case VoidNumberCommand when result.Status == CommandStatus.Ok:
-                var number = result.Template!.Format(result.FirstValue);
-                if (!_issued.TryGetValue(number, out var isVoid) || isVoid)
+                var number = result.NumberTemplate!.Format(result.FirstValue);
+                if (!_issuedNumbers.TryGetValue(number, out var isVoid) || isVoid)
                 {
                     throw CreateViolation(
                         $"{number} was voided, and {(isVoid ? "was void already" : "was never given")}"
                     );
                 }
 
-                _issued[number] = true;
+                _issuedNumbers[number] = true;
                 break;
             case ClosePeriodCommand close when result.Status == CommandStatus.Ok:
                 _ = close.IsClosed ? _closedPeriods.Add(close.Period) : _closedPeriods.Remove(close.Period);
@@ -50,24 +50,25 @@ internal sealed class RegisterNumberChecker
     }
 
     /// <summary>An archive was written, before its numbers are removed.</summary>
-    public void OnArchiveWritten(IReadOnlyList<NumberDescription> numbers)
+    public void OnArchiveWritten(IReadOnlyList<IssuedNumberDescription> numbers)
     {
         foreach (var number in numbers)
         {
-            _archived[number.Text] = number.VoidReason is not null || _archived.GetValueOrDefault(number.Text);
+            _archivedNumbers[number.FormattedNumber] =
+                number.VoidReason is not null || _archivedNumbers.GetValueOrDefault(number.FormattedNumber);
         }
     }
 
     /// <summary>Everything is over, and a member has this register.</summary>
-    public void CheckFinalState(IReadOnlyList<NumberDescription> numbers)
+    public void CheckFinalState(IReadOnlyList<IssuedNumberDescription> numbers)
     {
-        var retained = numbers.ToDictionary(number => number.Text, number => number.VoidReason is not null);
-        foreach (var (number, isVoid) in _issued)
+        var retained = numbers.ToDictionary(number => number.FormattedNumber, number => number.VoidReason is not null);
+        foreach (var (number, isVoid) in _issuedNumbers)
         {
             if (
                 retained.TryGetValue(number, out var isRecordedAsVoid)
                     ? isRecordedAsVoid != isVoid
-                    : !_archived.TryGetValue(number, out isRecordedAsVoid) || isRecordedAsVoid != isVoid
+                    : !_archivedNumbers.TryGetValue(number, out isRecordedAsVoid) || isRecordedAsVoid != isVoid
             )
             {
                 throw CreateViolation(
@@ -76,7 +77,7 @@ internal sealed class RegisterNumberChecker
             }
         }
 
-        if (retained.Keys.Except(_issued.Keys).FirstOrDefault() is { } unknown)
+        if (retained.Keys.Except(_issuedNumbers.Keys).FirstOrDefault() is { } unknown)
         {
             throw CreateViolation($"{unknown} is in the register and was never given");
         }
@@ -84,8 +85,8 @@ internal sealed class RegisterNumberChecker
 
     private void OnNumbersIssued(IssueNumbersCommand issue, in CommandResult result, ulong position)
     {
-        var date = result.Template!.Date;
-        var (last, lastDate) = _lastByYear.GetValueOrDefault(date.Year);
+        var date = result.NumberTemplate!.Date;
+        var (last, lastDate) = _lastNumberByYear.GetValueOrDefault(date.Year);
         if (
             date.Year != issue.Date.Year
             || date < issue.Date
@@ -100,12 +101,12 @@ internal sealed class RegisterNumberChecker
             );
         }
 
-        _lastByYear[date.Year] = (result.LastValue, date);
+        _lastNumberByYear[date.Year] = (result.LastValue, date);
         for (var id = result.FirstValue; id <= result.LastValue; id++)
         {
-            if (!_issued.TryAdd(result.Template.Format(id), false))
+            if (!_issuedNumbers.TryAdd(result.NumberTemplate.Format(id), false))
             {
-                throw CreateViolation($"{result.Template.Format(id)} was given twice");
+                throw CreateViolation($"{result.NumberTemplate.Format(id)} was given twice");
             }
         }
     }

@@ -5,19 +5,19 @@ namespace Ordo.Simulation;
 /// </summary>
 internal sealed class ReplicaStateChecker(TopicOffsetChecker offsets)
 {
-    private readonly Dictionary<ulong, List<ulong>> _states = [];
+    private readonly Dictionary<ulong, List<ulong>> _stateHashesByTopic = [];
 
     /// <summary>A replica has applied everything up to an offset, or loaded a checkpoint that says so.</summary>
     public void CheckState(ulong topicId, long offset, ulong state)
     {
-        if (!_states.TryGetValue(topicId, out var states))
+        if (!_stateHashesByTopic.TryGetValue(topicId, out var states))
         {
-            _states[topicId] = states = [0];
+            _stateHashesByTopic[topicId] = states = [0];
         }
 
         while (states.Count <= offset && offsets.FindMessage(topicId, states.Count) is { } message)
         {
-            states.Add(ReplicaClient.Apply(states[^1], message));
+            states.Add(TopicReplicaClient.ApplyMessage(states[^1], message));
         }
 
         if (offset >= states.Count || states[(int)offset] != state)

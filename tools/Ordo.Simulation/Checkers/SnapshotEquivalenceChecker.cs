@@ -14,33 +14,33 @@ namespace Ordo.Simulation;
 /// <param name="reloadChance">The probability of a reload after a generated command.</param>
 internal sealed class SnapshotEquivalenceChecker(Func<OrdoState> createState, SeededRandom random, double reloadChance)
 {
-    private OrdoState _reloaded = createState();
+    private OrdoState _reloadedState = createState();
 
     /// <summary>The state that is never reloaded. Anyone may read it at any time.</summary>
-    public OrdoState ReadableState { get; } = createState();
+    public OrdoState NeverReloadedState { get; } = createState();
 
     /// <summary>The reference state has applied a command with this result, and now has this hash.</summary>
     public void OnApplied(ReadOnlySpan<byte> bytes, CommandExecution execution, StateHash hash)
     {
-        ApplyAndCompare(ReadableState, bytes, execution, hash, "that has been read");
-        ApplyAndCompare(_reloaded, bytes, execution, hash, "that was loaded from a snapshot");
+        ApplyAndCompare(NeverReloadedState, bytes, execution, hash, "that has been read");
+        ApplyAndCompare(_reloadedState, bytes, execution, hash, "that was loaded from a snapshot");
         if (!CommandGenerator.IsGenerated(execution.Envelope.Command))
         {
             return;
         }
 
-        StateReads.Pick(random).Run(ReadableState, random);
+        StateReads.PickRandom(random).Run(NeverReloadedState, random);
         if (random.NextBool(reloadChance))
         {
-            Reload();
+            ReloadFromSnapshot();
         }
     }
 
     /// <summary>The reference state has applied a cluster configuration.</summary>
     public void OnMembersChanged(ReadOnlySpan<byte> members)
     {
-        ReadableState.ApplyConfiguration(members);
-        _reloaded.ApplyConfiguration(members);
+        NeverReloadedState.ApplyClusterConfiguration(members);
+        _reloadedState.ApplyClusterConfiguration(members);
     }
 
     private static void ApplyAndCompare(
@@ -62,23 +62,23 @@ internal sealed class SnapshotEquivalenceChecker(Func<OrdoState> createState, Se
         }
     }
 
-    private void Reload()
+    private void ReloadFromSnapshot()
     {
         var loader = new StateSnapshotLoader();
-        _reloaded.CreateSnapshot().Write(loader.Append);
-        _reloaded = loader.Finish();
+        _reloadedState.CreateSnapshot().Write(loader.AppendChunk);
+        _reloadedState = loader.Finish();
 
         // Reads could fill a cache and hide that it started empty, so most reloads are not followed by any.
         foreach (var read in random.NextBool(0.25) ? StateReads.All : [])
         {
             var seed = random.NextUInt64();
-            var expected = read.Run(ReadableState, new SeededRandom(seed));
-            var actual = read.Run(_reloaded, new SeededRandom(seed));
+            var expected = read.Run(NeverReloadedState, new SeededRandom(seed));
+            var actual = read.Run(_reloadedState, new SeededRandom(seed));
             if (actual != expected)
             {
                 throw new InvariantViolationException(
                     nameof(SnapshotEquivalenceChecker),
-                    $"at position {ReadableState.Position}, {read.Name} returned '{actual}' after loading a snapshot, instead of '{expected}'"
+                    $"at position {NeverReloadedState.Position}, {read.Name} returned '{actual}' after loading a snapshot, instead of '{expected}'"
                 );
             }
         }

@@ -10,10 +10,10 @@ namespace Ordo.Simulation;
 /// <param name="initialPosition">The position at which the cluster starts.</param>
 internal sealed class StateConsistencyChecker(ulong initialPosition = 0)
 {
-    private readonly List<StateHash> _hashes = [];
+    private readonly List<StateHash> _referenceHashes = [];
 
     /// <summary>The measure has reached the next position (its initial one first).</summary>
-    public void AddReferenceHash(StateHash hash) => _hashes.Add(hash);
+    public void AddReferenceHash(StateHash hash) => _referenceHashes.Add(hash);
 
     /// <summary>A member's state shows position and hash.</summary>
     public void CheckHash(MemberId member, ulong position, StateHash hash)
@@ -24,19 +24,19 @@ internal sealed class StateConsistencyChecker(ulong initialPosition = 0)
         }
 
         var index = position - initialPosition;
-        if (index >= (ulong)_hashes.Count)
+        if (index >= (ulong)_referenceHashes.Count)
         {
             throw new InvariantViolationException(
                 nameof(StateConsistencyChecker),
-                $"M{member} is at position {position}, but only {_hashes.Count - 1} commands were delivered"
+                $"M{member} is at position {position}, but only {_referenceHashes.Count - 1} commands were delivered"
             );
         }
 
-        if (_hashes[(int)index] != hash)
+        if (_referenceHashes[(int)index] != hash)
         {
             throw new InvariantViolationException(
                 nameof(StateConsistencyChecker),
-                $"M{member} has {hash} at position {position} instead of {_hashes[(int)index]}"
+                $"M{member} has {hash} at position {position} instead of {_referenceHashes[(int)index]}"
             );
         }
     }

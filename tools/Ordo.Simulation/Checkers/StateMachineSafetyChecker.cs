@@ -9,33 +9,33 @@ namespace Ordo.Simulation;
 /// </summary>
 internal sealed class StateMachineSafetyChecker
 {
-    private readonly List<(Term Term, ulong ContentHash)> _committed = [];
+    private readonly List<(Term Term, ulong ContentHash)> _committedEntries = [];
 
     /// <summary>The last index that any member has delivered.</summary>
-    public LogIndex LastIndex => new(_committed.Count);
+    public LogIndex LastCommittedIndex => new(_committedEntries.Count);
 
     /// <summary>The term of a delivered entry.</summary>
-    public Term TermAt(LogIndex index) => _committed[(int)index.Value - 1].Term;
+    public Term TermAt(LogIndex index) => _committedEntries[(int)index.Value - 1].Term;
 
     /// <summary>A member delivers an entry. True when it is the first to do so.</summary>
     public bool OnEntryApplied(MemberId member, in RaftEntry entry)
     {
         var contentHash = Hash64.Compute(entry.Command.Span, (ulong)entry.Kind);
-        if (entry.Index > LastIndex + 1)
+        if (entry.Index > LastCommittedIndex + 1)
         {
             throw new InvariantViolationException(
                 nameof(StateMachineSafetyChecker),
-                $"M{member} delivers entry {entry.Index}, and nobody delivered {LastIndex + 1} before"
+                $"M{member} delivers entry {entry.Index}, and nobody delivered {LastCommittedIndex + 1} before"
             );
         }
 
-        if (entry.Index == LastIndex + 1)
+        if (entry.Index == LastCommittedIndex + 1)
         {
-            _committed.Add((entry.Term, contentHash));
+            _committedEntries.Add((entry.Term, contentHash));
             return true;
         }
 
-        if (_committed[(int)entry.Index.Value - 1] != (entry.Term, contentHash))
+        if (_committedEntries[(int)entry.Index.Value - 1] != (entry.Term, contentHash))
         {
             throw new InvariantViolationException(
                 nameof(StateMachineSafetyChecker),
@@ -56,11 +56,11 @@ internal sealed class StateMachineSafetyChecker
     /// <param name="termAt">The term of an entry of its log; null beyond its end.</param>
     public void OnBecameLeader(MemberId member, Term term, LogIndex snapshotIndex, Func<LogIndex, Term?> termAt)
     {
-        if (LastIndex > snapshotIndex && termAt(LastIndex) != TermAt(LastIndex))
+        if (LastCommittedIndex > snapshotIndex && termAt(LastCommittedIndex) != TermAt(LastCommittedIndex))
         {
             throw new InvariantViolationException(
                 nameof(StateMachineSafetyChecker),
-                $"M{member} leads term {term} without entry {LastIndex} of term {TermAt(LastIndex)}, which was delivered before"
+                $"M{member} leads term {term} without entry {LastCommittedIndex} of term {TermAt(LastCommittedIndex)}, which was delivered before"
             );
         }
     }

@@ -14,7 +14,7 @@ internal sealed class TopicOffsetChecker
     private readonly Dictionary<string, List<string>> _messagesByTopicName = [];
     private readonly Dictionary<ulong, List<string>> _messagesByTopicId = [];
     private readonly Dictionary<ulong, ulong> _creationPositions = [];
-    private readonly Dictionary<string, CommandExecution> _published = [];
+    private readonly Dictionary<string, CommandExecution> _executionsByMessage = [];
 
     public static string DecodeText(ReadOnlyMemory<byte> data) => Encoding.ASCII.GetString(data.Span);
 
@@ -56,7 +56,7 @@ internal sealed class TopicOffsetChecker
     /// <summary>A publication is answered: gives the execution that it must be the answer of.</summary>
     public CommandExecution CheckResponse(PublishCommand publish, in CommandResult result)
     {
-        var execution = _published.GetValueOrDefault(DecodeText(publish.Messages[0].Data));
+        var execution = _executionsByMessage.GetValueOrDefault(DecodeText(publish.Messages[0].Data));
         return
             execution is not null
             && execution.Result.FirstValue == result.FirstValue
@@ -96,10 +96,10 @@ internal sealed class TopicOffsetChecker
         foreach (var message in publish.Messages)
         {
             var text = DecodeText(message.Data);
-            if (!_published.TryAdd(text, execution))
+            if (!_executionsByMessage.TryAdd(text, execution))
             {
                 throw CreateViolation(
-                    $"message {text} took effect at position {_published[text].Position} and again at {execution.Position}"
+                    $"message {text} took effect at position {_executionsByMessage[text].Position} and again at {execution.Position}"
                 );
             }
 

@@ -13,7 +13,7 @@ internal sealed class AtMostOnceClient(SimulationWorld world, int number) : Simu
             return;
         }
 
-        var command = new NextIdsCommand(PickSequenceName(), PickCount());
+        var command = new NextIdsCommand(PickSequenceName(), PickIdCount());
         SendCommand(PickHost(), command, session: null, (attempt, outcome, result) =>
         {
             OnAttemptCompleted(attempt, command, outcome, result);
@@ -27,8 +27,8 @@ internal sealed class AtMostOnceClient(SimulationWorld world, int number) : Simu
             if (outcome == AttemptOutcome.Completed && result.Status == CommandStatus.Ok)
             {
                 World.Checkers.Linearizability.OnCommandCompleted(
-                    attempt.StartPosition,
-                    World.Checkers.TopicOffsets.CheckResponse(command, result).Position,
+                    attempt.AcknowledgedPositionAtStart,
+                    World.Checkers.TopicOffsetChecker.CheckResponse(command, result).Position,
                     $"a publication to {command.Topic}"
                 );
             }
@@ -48,17 +48,17 @@ internal sealed class AtMostOnceClient(SimulationWorld world, int number) : Simu
         {
             var execution = checkers.IdOrder.CheckResponse(command.Name, result);
             checkers.Linearizability.OnCommandCompleted(
-                attempt.StartPosition,
+                attempt.AcknowledgedPositionAtStart,
                 execution.Position,
                 $"{result.FirstValue}..{result.LastValue} of {command.Name}"
             );
         }
 
-        if (outcome != AttemptOutcome.Unavailable && attempt.Incarnation > 0)
+        if (outcome != AttemptOutcome.Unavailable && attempt.TargetIncarnation > 0)
         {
-            checkers.ExactlyOnce.OnPlainRequestCompleted(
-                attempt.Target.Id,
-                attempt.Incarnation,
+            checkers.ExactlyOnce.OnAtMostOnceRequestCompleted(
+                attempt.TargetHost.MemberId,
+                attempt.TargetIncarnation,
                 command,
                 acknowledged: outcome == AttemptOutcome.Completed
             );

@@ -34,34 +34,34 @@ internal sealed class CommandAttempt(
     public void OnCompleted(in CommandResult result)
     {
         var resultCopy = result;
-        CompleteAfterNetworkDelay(() => Finish(AttemptOutcome.Completed, resultCopy));
+        CompleteAfterNetworkDelay(() => ReportOutcome(AttemptOutcome.Completed, resultCopy));
     }
 
     public void OnFailed(in Failure failure)
     {
         var outcome = failure.Kind == FailureKind.Unavailable ? AttemptOutcome.Unavailable : AttemptOutcome.Unknown;
-        CompleteAfterNetworkDelay(() => Finish(outcome, default));
+        CompleteAfterNetworkDelay(() => ReportOutcome(outcome, default));
     }
 
-    protected override MemberInput CreateInput(Instant deadline) =>
+    protected override MemberInput CreateMemberInput(Instant deadline) =>
         new SubmitInput(this, command, session, deadline, principal);
 
-    protected override void OnConnectionRefused() => Finish(AttemptOutcome.Unavailable, default);
+    protected override void OnConnectionRefused() => ReportOutcome(AttemptOutcome.Unavailable, default);
 
-    protected override void OnTimedOut() => Finish(AttemptOutcome.Unknown, default);
+    protected override void OnTimedOut() => ReportOutcome(AttemptOutcome.Unknown, default);
 
-    private void Finish(AttemptOutcome outcome, in CommandResult result)
+    private void ReportOutcome(AttemptOutcome outcome, in CommandResult result)
     {
         var counters = World.Counters;
         counters.Commands++;
-        World.LastResponseAt = outcome == AttemptOutcome.Completed ? World.Events.Now : World.LastResponseAt;
+        World.LastResponseAt = outcome == AttemptOutcome.Completed ? World.EventQueue.Now : World.LastResponseAt;
         counters.CommandsCompleted += outcome == AttemptOutcome.Completed ? 1 : 0;
         counters.CommandsUnavailable += outcome == AttemptOutcome.Unavailable ? 1 : 0;
         counters.CommandsWithUnknownOutcome += outcome == AttemptOutcome.Unknown ? 1 : 0;
         counters.TopicQuotaRejections += result.Status == CommandStatus.MessageQuotaExceeded ? 1 : 0;
         counters.ResultsReplayed += result.IsReplayed ? 1 : 0;
         World.Trace.WriteLine(
-            $"#{Number} {command} {session} at M{Target.Id}: {outcome} {result.Status} {result.FirstValue}..{result.LastValue}"
+            $"#{AttemptNumber} {command} {session} at M{TargetHost.MemberId}: {outcome} {result.Status} {result.FirstValue}..{result.LastValue}"
         );
         World.Observer.CommandCompleted?.Invoke(this, outcome, result);
         onCompleted(this, outcome, result);

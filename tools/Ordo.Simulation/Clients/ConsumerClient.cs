@@ -11,26 +11,26 @@ internal sealed class ConsumerClient(SimulationWorld world, int number, string t
     private readonly string _consumerName = $"reader-{number}";
     private TopicCursor _lastSentCursor;
     private TopicCursor _lastAcknowledgedCursor;
-    private bool _isCreated;
+    private bool _isTopicCreated;
 
     protected override void SendNextRequest()
     {
-        if (!_isCreated)
+        if (!_isTopicCreated)
         {
             SendCommand(PickHost(), new SetTopicCommand(Topic, PickRetention()), session: null, (_, outcome, _) =>
             {
-                _isCreated = outcome == AttemptOutcome.Completed;
+                _isTopicCreated = outcome == AttemptOutcome.Completed;
                 ScheduleNextRequest();
             });
         }
         else if (Random.NextBool(0.05))
         {
-            Read(
+            ReadTopicTable(
                 topics =>
                 {
                     var description = topics.Find(Topic);
                     return () =>
-                        ResumeFrom(
+                        ResumeFromStoredCursor(
                             new TopicCursor(
                                 description?.Id ?? 0,
                                 description?.Consumers.GetValueOrDefault(_consumerName) ?? 0
@@ -56,7 +56,7 @@ internal sealed class ConsumerClient(SimulationWorld world, int number, string t
         }
 
         var cursor = Cursor;
-        _lastSentCursor = MaxCursor(_lastSentCursor, cursor);
+        _lastSentCursor = GetLaterCursor(_lastSentCursor, cursor);
         SendCommand(
             PickHost(),
             new SetConsumerOffsetCommand(Topic, _consumerName, cursor.NextOffset, TopicId: cursor.TopicId),
@@ -65,22 +65,24 @@ internal sealed class ConsumerClient(SimulationWorld world, int number, string t
             {
                 _lastAcknowledgedCursor =
                     outcome == AttemptOutcome.Completed && result.Status == CommandStatus.Ok
-                        ? MaxCursor(_lastAcknowledgedCursor, cursor)
+                        ? GetLaterCursor(_lastAcknowledgedCursor, cursor)
                         : _lastAcknowledgedCursor;
                 ScheduleNextRequest();
             }
         );
     }
 
-    private TopicCursor MaxCursor(TopicCursor a, TopicCursor b) =>
-        (GetCreationPosition(a.TopicId), a.NextOffset).CompareTo((GetCreationPosition(b.TopicId), b.NextOffset)) > 0
+    private TopicCursor GetLaterCursor(TopicCursor a, TopicCursor b) =>
+        (GetTopicCreationPosition(a.TopicId), a.NextOffset).CompareTo(
+            (GetTopicCreationPosition(b.TopicId), b.NextOffset)
+        ) > 0
             ? a
             : b;
 
     /// <summary>
     /// The place that is kept is one that was confirmed, of this very topic and not of an earlier one of its name.
     /// </summary>
-    private void ResumeFrom(TopicCursor stored)
+    private void ResumeFromStoredCursor(TopicCursor stored)
     {
         if (
             (

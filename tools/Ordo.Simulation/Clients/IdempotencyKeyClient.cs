@@ -8,7 +8,7 @@ namespace Ordo.Simulation;
 /// </summary>
 internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : SimulatedClient(world, number)
 {
-    private readonly List<Command> _completed = [];
+    private readonly List<Command> _completedCommands = [];
     private int _keyCount;
 
     private sealed class Request(Command command, ulong startPosition)
@@ -16,9 +16,9 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
         public Command Command { get; } = command;
 
         /// <summary>What was answered to anybody when the first attempt began.</summary>
-        public ulong StartPosition { get; } = startPosition;
+        public ulong AcknowledgedPositionAtStart { get; } = startPosition;
 
-        public int InFlight { get; set; }
+        public int AttemptsInFlight { get; set; }
 
         public bool IsCompleted { get; set; }
 
@@ -29,18 +29,18 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
     {
         switch (Random.Next(10))
         {
-            case 0 when _completed.Count > 0:
-                ResendCompletedRequest(_completed[Random.Next(_completed.Count)]);
+            case 0 when _completedCommands.Count > 0:
+                ResendCompletedRequest(_completedCommands[Random.Next(_completedCommands.Count)]);
                 break;
-            case 1 when _completed.Count > 0:
-                ReuseKeyForDifferentRequest(_completed[Random.Next(_completed.Count)]);
+            case 1 when _completedCommands.Count > 0:
+                ReuseKeyForDifferentRequest(_completedCommands[Random.Next(_completedCommands.Count)]);
                 break;
             default:
-                var key = $"{Number}-{++_keyCount}";
+                var key = $"{ClientNumber}-{++_keyCount}";
                 StartRequest(
                     ShouldPublish
                         ? PickPublishCommand(key: key)
-                        : new NextIdsCommand(PickSequenceName(), PickCount(), IdempotencyKey: key)
+                        : new NextIdsCommand(PickSequenceName(), PickIdCount(), IdempotencyKey: key)
                 );
                 break;
         }
@@ -58,7 +58,7 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
 
     private void SendAttempt(Request request)
     {
-        request.InFlight++;
+        request.AttemptsInFlight++;
         SendCommand(PickHost(), request.Command, session: null, (_, outcome, result) =>
             OnAttemptCompleted(request, outcome, result)
         );
@@ -66,21 +66,21 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
 
     private void OnAttemptCompleted(Request request, AttemptOutcome outcome, in CommandResult result)
     {
-        request.InFlight--;
+        request.AttemptsInFlight--;
         var isQuotaExceeded = result.Status == CommandStatus.MessageQuotaExceeded;
         request.MayBeApplied |= outcome != AttemptOutcome.Unavailable && !isQuotaExceeded;
         if (outcome == AttemptOutcome.Completed && !isQuotaExceeded)
         {
-            CheckResponse(request.Command, request.StartPosition, result);
+            CheckResponse(request.Command, request.AcknowledgedPositionAtStart, result);
             if (!request.IsCompleted)
             {
-                _completed.Add(request.Command);
+                _completedCommands.Add(request.Command);
             }
 
             request.IsCompleted = true;
         }
 
-        if (request.InFlight > 0)
+        if (request.AttemptsInFlight > 0)
         {
             return;
         }

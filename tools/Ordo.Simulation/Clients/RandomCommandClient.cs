@@ -13,19 +13,19 @@ internal sealed class RandomCommandClient(SimulationWorld world, int number, Com
     {
         if (Random.NextBool(0.005))
         {
-            Read(state => World.Backups.Add(new InMemoryBackup(state)), isLocal: false);
+            ReadMemberState(state => World.Backups.Add(new InMemoryBackup(state)), isLocal: false);
         }
         else if (Random.NextBool(0.2))
         {
-            Read(state => StateReads.Pick(Random).Run(state, Random), isLocal: Random.NextBool(0.5));
+            ReadMemberState(state => StateReads.PickRandom(Random).Run(state, Random), isLocal: Random.NextBool(0.5));
         }
         else
         {
-            Send(generator.Next(World.Checkers.SnapshotEquivalence!.ReadableState));
+            SendGeneratedRequest(generator.NextRequest(World.Checkers.SnapshotEquivalence!.NeverReloadedState));
         }
     }
 
-    private void Send(GeneratedRequest request) =>
+    private void SendGeneratedRequest(GeneratedRequest request) =>
         SendCommand(
             PickHost(),
             request.Command,
@@ -39,7 +39,7 @@ internal sealed class RandomCommandClient(SimulationWorld world, int number, Com
             request.Principal
         );
 
-    private void Read(Action<OrdoState> read, bool isLocal)
+    private void ReadMemberState(Action<OrdoState> read, bool isLocal)
     {
         Action Run(OrdoState state)
         {

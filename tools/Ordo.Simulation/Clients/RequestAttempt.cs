@@ -14,19 +14,19 @@ internal abstract class RequestAttempt(SimulationWorld world, SimulatedHost targ
     private static readonly TimeSpan TimeoutGracePeriod = TimeSpan.FromSeconds(1);
 
     private bool _isCompleted;
-    private MemberProcess? _process;
+    private MemberProcess? _targetProcess;
 
     /// <summary>The number of this attempt within the run.</summary>
-    public long Number { get; } = world.NextAttemptNumber();
+    public long AttemptNumber { get; } = world.NextAttemptNumber();
 
     /// <summary>The member that is asked.</summary>
-    public SimulatedHost Target { get; } = target;
+    public SimulatedHost TargetHost { get; } = target;
 
     /// <summary>What was answered to anybody when this attempt began.</summary>
-    public ulong StartPosition { get; } = world.Checkers.Linearizability.AcknowledgedPosition;
+    public ulong AcknowledgedPositionAtStart { get; } = world.Checkers.Linearizability.AcknowledgedPosition;
 
     /// <summary>The life of the member that took the request; 0 when none did.</summary>
-    public ulong Incarnation { get; private set; }
+    public ulong TargetIncarnation { get; private set; }
 
     /// <summary>The feature level that the member's program must know to take it.</summary>
     protected virtual int RequiredFeatureLevel => FeatureLevel.Initial;
@@ -36,15 +36,15 @@ internal abstract class RequestAttempt(SimulationWorld world, SimulatedHost targ
     /// <summary>Sends it.</summary>
     public void Start(TimeSpan timeout)
     {
-        World.Events.ScheduleAfter(World.PickClientDelay(), () => SubmitToMember(timeout));
-        World.Events.ScheduleAfter(timeout + TimeoutGracePeriod, () => Complete(OnTimedOut));
+        World.EventQueue.ScheduleAfter(World.PickClientNetworkDelay(), () => SubmitToMember(timeout));
+        World.EventQueue.ScheduleAfter(timeout + TimeoutGracePeriod, () => Complete(OnTimedOut));
     }
 
     /// <summary>The member's process ended before it answered.</summary>
     public void OnConnectionLost() => CompleteAfterNetworkDelay(OnTimedOut);
 
     /// <summary>What the member is given.</summary>
-    protected abstract MemberInput CreateInput(Instant deadline);
+    protected abstract MemberInput CreateMemberInput(Instant deadline);
 
     /// <summary>No member runs there: the connection is refused.</summary>
     protected abstract void OnConnectionRefused();
@@ -54,18 +54,18 @@ internal abstract class RequestAttempt(SimulationWorld world, SimulatedHost targ
 
     /// <summary>Ends the attempt when the answer has come back to the client, unless it has ended by then.</summary>
     protected void CompleteAfterNetworkDelay(Action onCompleted) =>
-        World.Events.ScheduleAfter(World.PickClientDelay(), () => Complete(onCompleted));
+        World.EventQueue.ScheduleAfter(World.PickClientNetworkDelay(), () => Complete(onCompleted));
 
     private void SubmitToMember(TimeSpan timeout)
     {
         if (
-            Target.SupportedFeatureLevel >= RequiredFeatureLevel
-            && Target.RunningProcess is { Member: { } member } process
+            TargetHost.SupportedFeatureLevel >= RequiredFeatureLevel
+            && TargetHost.RunningProcess is { Member: { } member } process
         )
         {
-            _process = process;
-            Incarnation = member.Incarnation;
-            process.Submit(this, CreateInput(process.Now + timeout));
+            _targetProcess = process;
+            TargetIncarnation = member.Incarnation;
+            process.SubmitRequest(this, CreateMemberInput(process.Now + timeout));
         }
         else
         {
@@ -78,7 +78,7 @@ internal abstract class RequestAttempt(SimulationWorld world, SimulatedHost targ
         if (!_isCompleted)
         {
             _isCompleted = true;
-            _process?.RemoveAttempt(this);
+            _targetProcess?.RemovePendingAttempt(this);
             onCompleted();
         }
     }

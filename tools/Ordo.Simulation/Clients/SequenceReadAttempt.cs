@@ -13,52 +13,57 @@ internal sealed class SequenceReadAttempt(
     Action onCompleted
 ) : RequestAttempt(world, target), IReadCallback
 {
-    private readonly bool _isDuringLeaderFault = world.Faults.IsFaultyLeader(target.Id);
+    private readonly bool _isDuringLeaderFault = world.FaultScheduler.IsFaultyLeader(target.MemberId);
 
-    public void Run(OrdoState state)
+    public void ReadState(OrdoState state)
     {
         var position = state.Position;
         long? last = state.Sequences.TryGet(name, out var info) ? info.LastId : null;
         if (isLocal)
         {
-            World.Checkers.ReadValues.CheckLocalRead($"M{Target.Id} boot {Incarnation}", position); // Now: answers may overtake each other on their way.
+            World.Checkers.ReadValueChecker.CheckLocalRead(
+                $"M{TargetHost.MemberId} boot {TargetIncarnation}",
+                position
+            ); // Now: answers may overtake each other on their way.
         }
 
         CompleteAfterNetworkDelay(() => CheckResult(position, last));
     }
 
-    public void OnFailed(in Failure failure) => CompleteAfterNetworkDelay(() => Finish("failed"));
+    public void OnFailed(in Failure failure) => CompleteAfterNetworkDelay(() => ReportOutcome("failed"));
 
-    protected override MemberInput CreateInput(Instant deadline) => new ReadInput(this, isLocal, deadline);
+    protected override MemberInput CreateMemberInput(Instant deadline) => new ReadInput(this, isLocal, deadline);
 
-    protected override void OnConnectionRefused() => Finish("refused");
+    protected override void OnConnectionRefused() => ReportOutcome("refused");
 
-    protected override void OnTimedOut() => Finish("timed out");
+    protected override void OnTimedOut() => ReportOutcome("timed out");
 
     private void CheckResult(ulong position, long? last)
     {
-        World.Checkers.ReadValues.CheckRead(name, position, last);
+        World.Checkers.ReadValueChecker.CheckRead(name, position, last);
         if (!isLocal)
         {
             World.Checkers.Linearizability.OnReadCompleted(
-                StartPosition,
+                AcknowledgedPositionAtStart,
                 position,
-                $"a read of {name} at M{Target.Id}"
+                $"a read of {name} at M{TargetHost.MemberId}"
             );
             World.Counters.ReadsCompleted++;
             World.Counters.ReadsDuringLeaderFault += _isDuringLeaderFault ? 1 : 0;
             World.Counters.ReadsAfterLeaderFault +=
-                !_isDuringLeaderFault && World.Faults.WasFaultyLeader(Target.Id) ? 1 : 0;
+                !_isDuringLeaderFault && World.FaultScheduler.WasRecentlyFaultyLeader(TargetHost.MemberId) ? 1 : 0;
         }
 
-        Finish($"{last} at position {position}");
+        ReportOutcome($"{last} at position {position}");
     }
 
-    private void Finish(string description)
+    private void ReportOutcome(string description)
     {
         World.Counters.LinearizableReads += isLocal ? 0 : 1;
         World.Counters.LocalReads += isLocal ? 1 : 0;
-        World.Trace.WriteLine($"#{Number} read of {name} at M{Target.Id}, local {isLocal}: {description}");
+        World.Trace.WriteLine(
+            $"#{AttemptNumber} read of {name} at M{TargetHost.MemberId}, local {isLocal}: {description}"
+        );
         onCompleted();
     }
 }

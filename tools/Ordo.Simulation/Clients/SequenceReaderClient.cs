@@ -8,7 +8,7 @@ internal sealed class SequenceReaderClient(SimulationWorld world, int number) : 
     protected override void SendNextRequest()
     {
         var target =
-            World.Faults.CurrentTarget is { } faultTarget && Random.NextBool(0.6)
+            World.FaultScheduler.LatestFaultTarget is { } faultTarget && Random.NextBool(0.6)
                 ? World.GetHost(faultTarget)
                 : PickHost();
         new SequenceReadAttempt(

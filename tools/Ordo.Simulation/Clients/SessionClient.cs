@@ -22,9 +22,9 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
 
         public Command Command { get; } = command;
 
-        public ulong StartPosition { get; } = startPosition;
+        public ulong AcknowledgedPositionAtStart { get; } = startPosition;
 
-        public int InFlight { get; set; }
+        public int AttemptsInFlight { get; set; }
 
         public bool IsCompleted { get; set; }
     }
@@ -54,7 +54,7 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
             if (outcome == AttemptOutcome.Completed)
             {
                 World.Checkers.Linearizability.OnCommandCompleted(
-                    attempt.StartPosition,
+                    attempt.AcknowledgedPositionAtStart,
                     result.SessionId,
                     "the opening of a session"
                 );
@@ -94,7 +94,7 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
 
     private void SendAttempt(Request request)
     {
-        request.InFlight++;
+        request.AttemptsInFlight++;
         var requestId = new SessionRequestId(_sessionId, request.Number, _requests.Keys.First());
         SendCommand(PickHost(), request.Command, requestId, (_, outcome, result) =>
             OnAttemptCompleted(request, requestId, outcome, result)
@@ -108,13 +108,13 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
         in CommandResult result
     )
     {
-        request.InFlight--;
+        request.AttemptsInFlight--;
         if (outcome == AttemptOutcome.Completed)
         {
             CheckResponse(request, requestId, result);
         }
 
-        if (request.InFlight > 0)
+        if (request.AttemptsInFlight > 0)
         {
             return;
         }
@@ -155,7 +155,7 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
 
         var execution = World.Checkers.ExactlyOnce.CheckResponse(requestId, result);
         World.Checkers.Linearizability.OnCommandCompleted(
-            request.StartPosition,
+            request.AcknowledgedPositionAtStart,
             execution.Position,
             $"request {requestId.RequestNumber} of session {requestId.SessionId}"
         );
@@ -166,7 +166,7 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
         {
             0 => new SetTopicCommand(ShortLivedTopic, PickRetention(), IsUpdate: Random.NextBool(0.5)),
             1 => new RemoveTopicCommand(ShortLivedTopic),
-            2 => new SetTopicCommand(NewsTopic, PickRetention(), IsUpdate: true),
+            2 => new SetTopicCommand(TopicWithRetention, PickRetention(), IsUpdate: true),
             < 7 => PickPublishCommand(ShortLivedTopic),
             _ => PickPublishCommand(),
         };
@@ -178,18 +178,18 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
             return PickTopicCommand();
         }
 
-        var scratch = $"scratch-{Number}-{_scratchSequenceIndex}";
+        var scratch = $"scratch-{ClientNumber}-{_scratchSequenceIndex}";
         switch (Random.Next(8))
         {
             case 0:
                 return new CreateSequenceCommand(scratch, Random.NextInRange(1, 1000), Random.NextInRange(1, 3));
             case 1:
-                return new NextIdsCommand(scratch, PickCount(), CreateIfMissing: false);
+                return new NextIdsCommand(scratch, PickIdCount(), CreateIfMissing: false);
             case 2:
                 _scratchSequenceIndex += Random.Next(2);
                 return new RemoveSequenceCommand(scratch);
             default:
-                return new NextIdsCommand(PickSequenceName(), PickCount());
+                return new NextIdsCommand(PickSequenceName(), PickIdCount());
         }
     }
 }

@@ -11,10 +11,10 @@ namespace Ordo.Simulation;
 internal abstract class SimulatedClient
 {
     /// <summary>A topic with limits.</summary>
-    public const string NewsTopic = "news";
+    public const string TopicWithRetention = "news";
 
     /// <summary>A topic that replicas are made of: each of its messages counts.</summary>
-    protected const string LedgerTopic = "ledger";
+    protected const string CheckpointedTopic = "ledger";
 
     /// <summary>A topic that is removed and created again.</summary>
     public const string ShortLivedTopic = "brief";
@@ -26,7 +26,7 @@ internal abstract class SimulatedClient
     protected SimulatedClient(SimulationWorld world, int number)
     {
         World = world;
-        Number = number;
+        ClientNumber = number;
         Random = world.CreateRandom($"client {number}");
     }
 
@@ -35,16 +35,16 @@ internal abstract class SimulatedClient
 
     protected SimulationWorld World { get; }
 
-    protected int Number { get; }
+    protected int ClientNumber { get; }
 
     protected SeededRandom Random { get; }
 
     /// <summary>Whether no new request is begun any more.</summary>
-    protected bool IsStopping => World.Events.Now >= World.ClientsStopAt;
+    protected bool IsStopping => World.EventQueue.Now >= World.ClientsStopAt;
 
     /// <summary>Whether to publish this time: only once somebody has used a topic, which not all seeds do.</summary>
     protected bool ShouldPublish =>
-        World.Checkers.FeatureLevels.CurrentLevel > FeatureLevel.Initial && Random.NextBool(0.3);
+        World.Checkers.FeatureLevelChecker.CurrentLevel > FeatureLevel.Initial && Random.NextBool(0.3);
 
     /// <summary>Begins.</summary>
     public void Start() => ScheduleNextRequest();
@@ -61,12 +61,12 @@ internal abstract class SimulatedClient
             return;
         }
 
-        World.Events.ScheduleAfter(Random.NextInRange(TimeSpan.Zero, World.Profile.MaxThinkTime), SendNextRequest);
+        World.EventQueue.ScheduleAfter(Random.NextInRange(TimeSpan.Zero, World.Profile.MaxThinkTime), SendNextRequest);
     }
 
     /// <summary>Tries something again after a while.</summary>
     protected void RetryLater(Action action) =>
-        World.Events.ScheduleAfter(
+        World.EventQueue.ScheduleAfter(
             Random.NextInRange(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(150)),
             action
         );
@@ -77,8 +77,8 @@ internal abstract class SimulatedClient
         var hosts = World.Hosts;
         return Random.Next(10) switch
         {
-            < 5 => hosts[Number % hosts.Count],
-            < 7 when World.Faults.CurrentTarget is { } faultTarget => World.GetHost(faultTarget),
+            < 5 => hosts[ClientNumber % hosts.Count],
+            < 7 when World.FaultScheduler.LatestFaultTarget is { } faultTarget => World.GetHost(faultTarget),
             _ => hosts[Random.Next(hosts.Count)],
         };
     }
@@ -88,22 +88,22 @@ internal abstract class SimulatedClient
         Random.Next(3) switch
         {
             var shared and < 2 => SharedSequences[shared],
-            _ => $"own-{Number}",
+            _ => $"own-{ClientNumber}",
         };
 
-    protected int PickCount() => Random.NextBool(0.6) ? 1 : (int)Random.NextInRange(2, 5);
+    protected int PickIdCount() => Random.NextBool(0.6) ? 1 : (int)Random.NextInRange(2, 5);
 
     /// <summary>Messages that nobody else publishes, for a topic that is never removed unless one is given.</summary>
     protected PublishCommand PickPublishCommand(string? topic = null, string? key = null) =>
         new(
-            topic ?? (Random.NextBool(0.5) ? NewsTopic : LedgerTopic),
-            [.. Enumerable.Range(0, PickCount()).Select(_ => PickMessage())],
+            topic ?? (Random.NextBool(0.5) ? TopicWithRetention : CheckpointedTopic),
+            [.. Enumerable.Range(0, PickIdCount()).Select(_ => PickMessage())],
             IdempotencyKey: key
         );
 
     protected MessageContent PickMessage() =>
         new(
-            Encoding.ASCII.GetBytes($"{(Random.NextBool(0.01) ? "!" : "")}{Number}.{++_messageCount}"),
+            Encoding.ASCII.GetBytes($"{(Random.NextBool(0.01) ? "!" : "")}{ClientNumber}.{++_messageCount}"),
             Random.NextBool(0.1) ? "text/plain" : ""
         );
 

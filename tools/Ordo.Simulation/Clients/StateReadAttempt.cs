@@ -15,7 +15,7 @@ internal sealed class StateReadAttempt(
     bool isLocal = true
 ) : RequestAttempt(world, target), IReadCallback
 {
-    public void Run(OrdoState state)
+    public void ReadState(OrdoState state)
     {
         World.Counters.TopicReads++;
         CompleteAfterNetworkDelay(read(state));
@@ -23,7 +23,7 @@ internal sealed class StateReadAttempt(
 
     public void OnFailed(in Failure failure) => CompleteAfterNetworkDelay(onFailed);
 
-    protected override MemberInput CreateInput(Instant deadline) => new ReadInput(this, isLocal, deadline);
+    protected override MemberInput CreateMemberInput(Instant deadline) => new ReadInput(this, isLocal, deadline);
 
     protected override void OnConnectionRefused() => onFailed();
 

@@ -16,15 +16,15 @@ internal abstract class TopicReaderClient(SimulationWorld world, int number, str
     protected override void SendNextRequest()
     {
         var (from, limit) = (Cursor, (int)Random.NextInRange(1, 40));
-        Read(topics =>
+        ReadTopicTable(topics =>
         {
-            var page = topics.Read(Topic, from, limit);
+            var page = topics.ReadPage(Topic, from, limit);
             return () => HandlePage(from, page);
         });
     }
 
     /// <summary>Reads at the member that it follows.</summary>
-    protected void Read(Func<TopicTable, Action> read, bool isLocal = true) =>
+    protected void ReadTopicTable(Func<TopicTable, Action> read, bool isLocal = true) =>
         new StateReadAttempt(World, _host ??= PickHost(), state => read(state.Topics), SwitchHost, isLocal).Start(
             PickTimeout()
         );
@@ -33,7 +33,8 @@ internal abstract class TopicReaderClient(SimulationWorld world, int number, str
     protected abstract void HandleMessages(TopicPage page);
 
     /// <summary>The log position at which a topic was created, or 0.</summary>
-    protected ulong GetCreationPosition(ulong topicId) => World.Checkers.TopicOffsets.GetCreationPosition(topicId);
+    protected ulong GetTopicCreationPosition(ulong topicId) =>
+        World.Checkers.TopicOffsetChecker.GetCreationPosition(topicId);
 
     /// <summary>Messages were let go before they were read.</summary>
     protected virtual void HandleOffsetOutOfRange(TopicPage page)
@@ -55,12 +56,12 @@ internal abstract class TopicReaderClient(SimulationWorld world, int number, str
         if (page is { Kind: TopicPageKind.Messages })
         {
             World.Counters.MessagesRead += page.Messages.Count;
-            World.Checkers.TopicReads.CheckPage(from, page);
+            World.Checkers.TopicReadChecker.CheckPage(from, page);
             HandleMessages(page);
         }
         else if (
             page is { Kind: TopicPageKind.OffsetOutOfRange }
-            && GetCreationPosition(page.TopicId) >= GetCreationPosition(from.TopicId)
+            && GetTopicCreationPosition(page.TopicId) >= GetTopicCreationPosition(from.TopicId)
         )
         {
             World.Counters.OffsetOutOfRangeReads++;

@@ -5,13 +5,13 @@ public sealed class InvariantViolationException(string checker, string descripti
     : Exception($"{checker}: {description}", innerException)
 {
     /// <summary>The checker that saw it.</summary>
-    public string Checker { get; } = checker;
+    public string CheckerName { get; } = checker;
 
     /// <summary>The message without the name of the checker.</summary>
     public string Description { get; } = description;
 
     /// <summary>What was broken while something happened; null when nothing was.</summary>
-    public static InvariantViolationException? Capture(Action action)
+    public static InvariantViolationException? RunAndCatch(Action action)
     {
         try
         {

@@ -10,20 +10,20 @@ internal static class ClockFaults
 
     public static IReadOnlyList<FaultKind> Kinds { get; } =
     [
-        new("leader paused", context => PauseProcess(context, context.Leader)),
-        new("member paused", context => PauseProcess(context, context.RandomRunningHost)),
+        new("leader paused", context => InjectProcessPause(context, context.LeaderHost)),
+        new("member paused", context => InjectProcessPause(context, context.RandomRunningHost)),
         new("clock drift", InjectDrift),
         new("wall clock jump", InjectWallClockJump),
     ];
 
-    private static Action? PauseProcess(FaultContext context, SimulatedHost? host)
+    private static Action? InjectProcessPause(FaultContext context, SimulatedHost? host)
     {
         if (host?.RunningProcess is not { IsPaused: false } process)
         {
             return null;
         }
 
-        context.SetTarget(host, asLeader: true);
+        context.SetTargetHost(host, asLeader: true);
         process.Pause();
         context.RecordFault();
         return process.Resume;
@@ -37,10 +37,10 @@ internal static class ClockFaults
             return null;
         }
 
-        context.SetTarget(host, asLeader: true);
-        host.Clock.SetDrift(context.World.Events.Now, context.Random.NextInRange(-200_000, 200_000));
+        context.SetTargetHost(host, asLeader: true);
+        host.Clock.SetDrift(context.World.EventQueue.Now, context.Random.NextInRange(-200_000, 200_000));
         context.RecordFault();
-        return () => host.Clock.SetDrift(context.World.Events.Now, 0);
+        return () => host.Clock.SetDrift(context.World.EventQueue.Now, 0);
     }
 
     /// <summary>
@@ -60,15 +60,18 @@ internal static class ClockFaults
             return null;
         }
 
-        host.Clock.WallOffsetMs = PickWallClockOffset(context.Random, isSingleMember: context.World.Hosts.Count == 1);
+        host.Clock.WallClockOffsetMs = PickWallClockOffset(
+            context.Random,
+            isSingleMember: context.World.Hosts.Count == 1
+        );
         if (context.Random.NextBool(0.5) && host.Process is not null)
         {
-            host.Kill();
-            host.StartAfter(context.PickDuration(5, 500));
+            host.KillProcess();
+            host.StartProcessAfter(context.PickDuration(5, 500));
         }
 
         context.RecordFault();
-        return FaultContext.NothingToHeal;
+        return FaultContext.NoOpHealAction;
     }
 
     /// <summary>

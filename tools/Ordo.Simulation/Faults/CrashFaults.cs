@@ -9,10 +9,10 @@ internal static class CrashFaults
 {
     public static IReadOnlyList<FaultKind> Kinds { get; } =
     [
-        new("leader killed", context => Crash(context, context.Leader, losePower: false)),
-        new("leader power loss", context => Crash(context, context.Leader, losePower: true)),
-        new("member killed", context => Crash(context, context.RandomRunningHost, losePower: false)),
-        new("member power loss", context => Crash(context, context.RandomRunningHost, losePower: true)),
+        new("leader killed", context => InjectCrash(context, context.LeaderHost, losePower: false)),
+        new("leader power loss", context => InjectCrash(context, context.LeaderHost, losePower: true)),
+        new("member killed", context => InjectCrash(context, context.RandomRunningHost, losePower: false)),
+        new("member power loss", context => InjectCrash(context, context.RandomRunningHost, losePower: true)),
         new("all power loss", LosePowerOnAllHosts),
         new("power loss before a flush", LosePowerBeforeFlush),
         new("power loss during disk I/O", LosePowerDuringDiskOperation),
@@ -22,18 +22,18 @@ internal static class CrashFaults
         new("directory rolled back", RollBackDirectory),
     ];
 
-    private static Action? Crash(FaultContext context, SimulatedHost? host, bool losePower)
+    private static Action? InjectCrash(FaultContext context, SimulatedHost? host, bool losePower)
     {
         if (host is null)
         {
             return null;
         }
 
-        context.SetTarget(host);
+        context.SetTargetHost(host);
         CrashHost(host, losePower);
-        host.StartAfter(context.PickDuration(2, 4000));
+        host.StartProcessAfter(context.PickDuration(2, 4000));
         context.RecordFault();
-        return FaultContext.NothingToHeal;
+        return FaultContext.NoOpHealAction;
     }
 
     /// <summary>Kills the member, or takes the power from its host.</summary>
@@ -45,7 +45,7 @@ internal static class CrashFaults
         }
         else
         {
-            host.Kill();
+            host.KillProcess();
         }
     }
 
@@ -54,11 +54,11 @@ internal static class CrashFaults
         foreach (var host in context.World.Hosts)
         {
             host.LosePower();
-            host.StartAfter(context.PickDuration(5, 1500));
+            host.StartProcessAfter(context.PickDuration(5, 1500));
         }
 
         context.RecordFault();
-        return FaultContext.NothingToHeal;
+        return FaultContext.NoOpHealAction;
     }
 
     /// <summary>A record is written, and the power goes before it is flushed.</summary>
@@ -76,7 +76,7 @@ internal static class CrashFaults
             if (process.Host == host)
             {
                 observer.FlushStarting -= handler;
-                context.World.Events.ScheduleAfter(
+                context.World.EventQueue.ScheduleAfter(
                     context.Random.NextInRange(TimeSpan.Zero, context.World.Profile.FlushLatency.Min),
                     () => CrashAndRestart(context, process, losePower: true)
                 );
@@ -93,7 +93,7 @@ internal static class CrashFaults
     {
         var observer = context.World.Observer;
         void OnSnapshotInstalled(MemberProcess process) =>
-            context.World.Events.ScheduleAfter(
+            context.World.EventQueue.ScheduleAfter(
                 context.Random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(100)),
                 () => CrashAndRestart(context, process, context.Random.NextBool(0.5))
             );
@@ -106,9 +106,9 @@ internal static class CrashFaults
     {
         if (!process.HasEnded)
         {
-            context.SetTarget(process.Host);
+            context.SetTargetHost(process.Host);
             CrashHost(process.Host, losePower);
-            process.Host.StartAfter(context.PickDuration(2, 1500));
+            process.Host.StartProcessAfter(context.PickDuration(2, 1500));
             context.RecordFault();
         }
     }
@@ -123,7 +123,7 @@ internal static class CrashFaults
             return null;
         }
 
-        context.SetTarget(host);
+        context.SetTargetHost(host);
         host.LosesPowerOnDiskError = true;
         host.OnPowerFailed = context.RecordFault;
         host.Disk.InjectPermanentFailure(context.Random.Next(40));
@@ -144,18 +144,18 @@ internal static class CrashFaults
             return null;
         }
 
-        context.SetTarget(host);
+        context.SetTargetHost(host);
         process.TransferLeadership();
-        context.World.Events.ScheduleAfter(context.PickDuration(1, 300), () =>
+        context.World.EventQueue.ScheduleAfter(context.PickDuration(1, 300), () =>
         {
             if (!process.HasEnded && (host.IsDiskHung || process.StopGracefully()))
             {
-                host.Kill();
-                host.StartAfter(context.PickDuration(5, 2000));
+                host.KillProcess();
+                host.StartProcessAfter(context.PickDuration(5, 2000));
                 context.RecordFault();
             }
         });
-        return FaultContext.NothingToHeal;
+        return FaultContext.NoOpHealAction;
     }
 
     /// <summary>
@@ -166,7 +166,7 @@ internal static class CrashFaults
         var hosts = context.World.Hosts;
         if (
             hosts.Count < 3
-            || context.World.MembershipFaults.InProgress > 0
+            || context.World.MembershipFaults.ActiveFaultCount > 0
             || context.RandomRunningHost is not { } host
             || hosts.Any(other => other.HasSwappedDirectory || other.RunningProcess is null)
         )
@@ -176,15 +176,17 @@ internal static class CrashFaults
 
         if (
             context.World.Profile.BootstrapsByClusterName
-            && !hosts.All(other => other == host || RemembersNewerRecord(other, host.Id, IncarnationRecord.Unknown))
+            && !hosts.All(other =>
+                other == host || PeerHasSeenNewerLogRecord(other, host.MemberId, IncarnationRecord.Unknown)
+            )
         )
         {
             return null;
         }
 
-        context.SetTarget(host);
-        host.SwapDirectory(rolledBackCopy: null);
-        host.StartAfter(context.PickDuration(5, 500));
+        context.SetTargetHost(host);
+        host.SwapDataDirectory(rolledBackCopy: null);
+        host.StartProcessAfter(context.PickDuration(5, 500));
         context.RecordFault();
         return () => RestoreOriginalDirectory(context, host);
     }
@@ -192,7 +194,7 @@ internal static class CrashFaults
     private static void RestoreOriginalDirectory(FaultContext context, SimulatedHost host)
     {
         host.RestoreOriginalDirectory();
-        host.StartAfter(context.PickDuration(5, 500));
+        host.StartProcessAfter(context.PickDuration(5, 500));
     }
 
     /// <summary>
@@ -204,56 +206,56 @@ internal static class CrashFaults
     {
         if (
             context.World.Hosts.Count < 3
-            || context.World.MembershipFaults.InProgress > 0
+            || context.World.MembershipFaults.ActiveFaultCount > 0
             || context.LeaderOrRandomHost is not { HasSwappedDirectory: false, RunningProcess: { } process } host
         )
         {
             return null;
         }
 
-        var newest = GetNewestPossibleRecord(process);
+        var newest = GetNewestLogRecordInDiskCopy(process);
         if (context.Random.NextBool(0.5))
         {
-            host.Kill();
-            host.StartAfter(context.PickDuration(5, 500));
+            host.KillProcess();
+            host.StartProcessAfter(context.PickDuration(5, 500));
         }
 
         var originalDisk = host.Disk;
         var copy = host.Disk.Copy();
-        context.World.Events.ScheduleAfter(context.PickDuration(500, 4000), () =>
+        context.World.EventQueue.ScheduleAfter(context.PickDuration(500, 4000), () =>
         {
             if (
-                !context.World.Faults.HasEnded
-                && context.World.MembershipFaults.InProgress == 0
+                !context.World.FaultScheduler.HasFaultPhaseEnded
+                && context.World.MembershipFaults.ActiveFaultCount == 0
                 && originalDisk == host.Disk
                 && IsRollbackDetectable(context.World, host, newest)
             )
             {
-                context.SetTarget(host);
-                host.SwapDirectory(copy);
-                host.StartAfter(context.PickDuration(5, 500));
+                context.SetTargetHost(host);
+                host.SwapDataDirectory(copy);
+                host.StartProcessAfter(context.PickDuration(5, 500));
                 context.RecordFault();
-                context.World.Events.ScheduleAfter(context.PickDuration(500, 4000), () =>
+                context.World.EventQueue.ScheduleAfter(context.PickDuration(500, 4000), () =>
                     UndoRollback(context, host, copy)
                 );
             }
         });
-        return FaultContext.NothingToHeal;
+        return FaultContext.NoOpHealAction;
     }
 
     /// <summary>
     /// How far a copy of the directory goes that is made now: one record may be under way, and one may seal it.
     /// </summary>
-    public static IncarnationRecord GetNewestPossibleRecord(MemberProcess process) =>
-        new(process.Member!.Incarnation, process.Member.FlushedRecord + 2);
+    public static IncarnationRecord GetNewestLogRecordInDiskCopy(MemberProcess process) =>
+        new(process.Member!.Incarnation, process.Member.FlushedRecordNumber + 2);
 
     /// <summary>Whether everybody else has the own directory, and remembers what came after such a copy.</summary>
     public static bool IsRollbackDetectable(SimulationWorld world, SimulatedHost host, IncarnationRecord newest) =>
         world.Hosts.All(other =>
-            !other.HasSwappedDirectory && (other == host || RemembersNewerRecord(other, host.Id, newest))
+            !other.HasSwappedDirectory && (other == host || PeerHasSeenNewerLogRecord(other, host.MemberId, newest))
         );
 
-    private static bool RemembersNewerRecord(SimulatedHost host, MemberId member, IncarnationRecord record) =>
+    private static bool PeerHasSeenNewerLogRecord(SimulatedHost host, MemberId member, IncarnationRecord record) =>
         host.RunningProcess?.GetPeerIncarnation(member) is { } last
         && (last.Incarnation, last.RecordNumber).CompareTo((record.Incarnation, record.RecordNumber)) > 0;
 

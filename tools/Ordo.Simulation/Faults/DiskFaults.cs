@@ -31,7 +31,7 @@ internal static class DiskFaults
             return null;
         }
 
-        context.SetTarget(host);
+        context.SetTargetHost(host);
         host.DiskLatencyFactor = context.Random.NextBool(0.5) ? 10 : 200;
         context.RecordFault();
         return () => host.DiskLatencyFactor = 1;
@@ -45,7 +45,7 @@ internal static class DiskFaults
             return null;
         }
 
-        context.SetTarget(host);
+        context.SetTargetHost(host);
         host.IsDiskHung = true;
         context.RecordFault();
         return () => host.IsDiskHung = false;
@@ -61,7 +61,7 @@ internal static class DiskFaults
             observer.BecameLeader -= OnBecameLeader;
             target = process.Host;
             target.IsDiskHung = true;
-            context.SetTarget(target);
+            context.SetTargetHost(target);
             context.RecordFault();
         }
 
@@ -84,11 +84,11 @@ internal static class DiskFaults
             return null;
         }
 
-        context.SetTarget(host);
+        context.SetTargetHost(host);
         host.IsDiskErrorInjected = true;
         host.OnDiskFailed = context.RecordFault;
         inject(host);
-        return FaultContext.NothingToHeal;
+        return FaultContext.NoOpHealAction;
     }
 
     private static Action? InjectFullDisk(FaultContext context)
@@ -98,7 +98,7 @@ internal static class DiskFaults
             return null;
         }
 
-        context.SetTarget(host);
+        context.SetTargetHost(host);
         var used = host.Disk.CapacityBytes - host.Disk.FreeBytes;
         host.Disk.CapacityBytes =
             used + context.Random.Next(context.World.Profile.SegmentBytes * (context.Random.NextBool(0.3) ? 2 : 1) / 2);

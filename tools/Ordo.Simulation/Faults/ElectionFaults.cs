@@ -17,7 +17,7 @@ internal static class ElectionFaults
     private static Action? CrashAfterVote(FaultContext context)
     {
         var (observer, network, hosts) = (context.World.Observer, context.World.Network, context.World.Hosts);
-        if (hosts.Count < 3 || context.Leader is not { } leader)
+        if (hosts.Count < 3 || context.LeaderHost is not { } leader)
         {
             return null;
         }
@@ -26,13 +26,13 @@ internal static class ElectionFaults
         var second = (first + 1 + context.Random.Next(hosts.Count - 1)) % hosts.Count;
         List<NetworkLink> cutLinks =
         [
-            network[hosts[first].Id, hosts[second].Id],
-            network[hosts[second].Id, hosts[first].Id],
+            network[hosts[first].MemberId, hosts[second].MemberId],
+            network[hosts[second].MemberId, hosts[first].MemberId],
         ];
         var hasEnded = false;
         cutLinks.ForEach(link => link.Cut(buffersMessages: false));
         void OnVote(MemberProcess voter, MemberId candidate) =>
-            context.World.Events.ScheduleAfter(2 * network.Profile.MaxDelay, () =>
+            context.World.EventQueue.ScheduleAfter(2 * network.Profile.MaxDelay, () =>
             {
                 if (hasEnded)
                 {
@@ -47,7 +47,7 @@ internal static class ElectionFaults
 
         observer.VoteGranted += OnVote;
         CrashFaults.CrashHost(leader, losePower: false);
-        leader.StartAfter(context.Random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(5)));
+        leader.StartProcessAfter(context.Random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(5)));
         return () =>
         {
             hasEnded = true;
@@ -61,7 +61,7 @@ internal static class ElectionFaults
         if (!voter.HasEnded)
         {
             CrashFaults.CrashHost(voter.Host, losePower: context.Random.NextBool(0.5));
-            voter.Host.StartAfter(context.Random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(5)));
+            voter.Host.StartProcessAfter(context.Random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(5)));
             context.RecordFault();
         }
     }
@@ -81,7 +81,7 @@ internal static class ElectionFaults
             switch (context.Random.Next(3))
             {
                 case 0:
-                    CrashAfter(
+                    CrashLeaderAfterDelay(
                         context,
                         process,
                         context.Random.NextInRange(TimeSpan.Zero, maxDelay),
@@ -90,7 +90,7 @@ internal static class ElectionFaults
                     );
                     break;
                 case 1:
-                    CrashAfter(
+                    CrashLeaderAfterDelay(
                         context,
                         process,
                         context.World.Profile.FlushLatency.Max + maxDelay,
@@ -108,7 +108,7 @@ internal static class ElectionFaults
         {
             if (crashOnFirstApply.Remove(process))
             {
-                CrashAfter(context, process, TimeSpan.Zero, losePower, cutLinks: []);
+                CrashLeaderAfterDelay(context, process, TimeSpan.Zero, losePower, cutLinks: []);
             }
         }
 
@@ -128,20 +128,20 @@ internal static class ElectionFaults
         return links;
     }
 
-    private static void CrashAfter(
+    private static void CrashLeaderAfterDelay(
         FaultContext context,
         MemberProcess process,
         TimeSpan delay,
         bool losePower,
         List<NetworkLink> cutLinks
-    ) => context.World.Events.ScheduleAfter(delay, () =>
+    ) => context.World.EventQueue.ScheduleAfter(delay, () =>
         {
             cutLinks.ForEach(link => link.Heal());
             if (!process.HasEnded && process.Member is { Raft.Role: RaftRole.Leader })
             {
-                context.SetTarget(process.Host);
+                context.SetTargetHost(process.Host);
                 CrashFaults.CrashHost(process.Host, losePower);
-                process.Host.StartAfter(context.PickDuration(5, 1200));
+                process.Host.StartProcessAfter(context.PickDuration(5, 1200));
                 context.RecordFault();
             }
         });

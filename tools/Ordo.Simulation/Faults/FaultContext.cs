@@ -9,14 +9,14 @@ namespace Ordo.Simulation;
 internal sealed class FaultContext(SimulationWorld world, SeededRandom random, FaultKind kind)
 {
     /// <summary>For faults that are over as soon as they have happened.</summary>
-    public static Action NothingToHeal { get; } = () => { };
+    public static Action NoOpHealAction { get; } = () => { };
 
     public SimulationWorld World { get; } = world;
 
     public SeededRandom Random { get; } = random;
 
     /// <summary>The host of the member that leads in the highest term; null when none does.</summary>
-    public SimulatedHost? Leader =>
+    public SimulatedHost? LeaderHost =>
         World
             .Hosts.Where(host => host.RunningProcess?.Member is { Raft.Role: RaftRole.Leader })
             .MaxBy(host => host.RunningProcess!.Member!.Raft.Term.Value);
@@ -26,7 +26,8 @@ internal sealed class FaultContext(SimulationWorld world, SeededRandom random, F
         PickHost([.. World.Hosts.Where(host => host.RunningProcess is not null)]);
 
     /// <summary>The leader rather than another.</summary>
-    public SimulatedHost? LeaderOrRandomHost => Random.NextBool(0.65) ? Leader ?? RandomRunningHost : RandomRunningHost;
+    public SimulatedHost? LeaderOrRandomHost =>
+        Random.NextBool(0.65) ? LeaderHost ?? RandomRunningHost : RandomRunningHost;
 
     /// <summary>A span between two numbers of milliseconds, short ones more often.</summary>
     public TimeSpan PickDuration(double minMs, double maxMs)
@@ -38,11 +39,11 @@ internal sealed class FaultContext(SimulationWorld world, SeededRandom random, F
     /// <summary>
     /// The fault is on a member: clients look there, and reads at a leader count as reads during the fault.
     /// </summary>
-    public void SetTarget(SimulatedHost host, bool asLeader = false) =>
-        World.Faults.SetTarget(host.Id, asLeader && host == Leader);
+    public void SetTargetHost(SimulatedHost host, bool asLeader = false) =>
+        World.FaultScheduler.SetFaultTarget(host.MemberId, asLeader && host == LeaderHost);
 
     /// <summary>A fault that waits for its moment has come on.</summary>
-    public void RecordFault() => World.Faults.RecordFault(kind);
+    public void RecordFault() => World.FaultScheduler.RecordFault(kind);
 
     private SimulatedHost? PickHost(IReadOnlyList<SimulatedHost> hosts) =>
         hosts.Count == 0 ? null : hosts[Random.Next(hosts.Count)];

@@ -6,11 +6,11 @@ namespace Ordo.Simulation;
 internal sealed record FaultKind(string Name, Func<FaultContext, Action?> Inject)
 {
     /// <summary>Those that are drawn at any time.</summary>
-    public static IReadOnlyList<FaultKind> RandomKinds { get; } =
+    public static IReadOnlyList<FaultKind> RandomlyScheduledKinds { get; } =
     [.. CrashFaults.Kinds, .. ElectionFaults.Kinds, .. DiskFaults.Kinds, .. NetworkFaults.Kinds, .. ClockFaults.Kinds];
 
     /// <summary>Every kind there is.</summary>
-    public static IReadOnlyList<FaultKind> All { get; } = [.. RandomKinds, .. MembershipFaults.Kinds];
+    public static IReadOnlyList<FaultKind> All { get; } = [.. RandomlyScheduledKinds, .. MembershipFaults.Kinds];
 
     /// <summary>The kind of a name.</summary>
     public static FaultKind FromName(string name) => All.Single(kind => kind.Name == name);

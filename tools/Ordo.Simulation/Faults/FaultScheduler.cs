@@ -5,12 +5,12 @@ namespace Ordo.Simulation;
 /// <summary>Brings the faults of a seed on and ends them, and knows which are on.</summary>
 internal sealed class FaultScheduler(SimulationWorld world)
 {
-    private const int MaxAttempts = 20;
+    private const int MaxInjectionAttempts = 20;
     private const int MinFaults = 12;
     private const int MinFaultKinds = 5;
 
     /// <summary>Kinds that come about in every cluster, for a seed in which too little happens by itself.</summary>
-    private static readonly string[] FallbackKinds =
+    private static readonly string[] FallbackFaultKinds =
     [
         "leader killed",
         "slow disk",
@@ -34,15 +34,15 @@ internal sealed class FaultScheduler(SimulationWorld world)
     public IReadOnlyDictionary<string, long> CountsByKind => _countsByKind;
 
     /// <summary>The member on which the newest fault is; clients prefer it.</summary>
-    public MemberId? CurrentTarget { get; private set; }
+    public MemberId? LatestFaultTarget { get; private set; }
 
     /// <summary>Whether no new fault comes any more.</summary>
-    public bool HasEnded => world.Events.Now >= _endsAt;
+    public bool HasFaultPhaseEnded => world.EventQueue.Now >= _endsAt;
 
     /// <summary>
     /// Plans the faults from one instant to another: at least a dozen, a crash of the leader among them.
     /// </summary>
-    public void Schedule(Instant from, Instant until)
+    public void ScheduleFaults(Instant from, Instant until)
     {
         _endsAt = until;
         var meanIntervalMs = _random.NextInRange(400, (long)(until - from).TotalMilliseconds / 14);
@@ -53,26 +53,26 @@ internal sealed class FaultScheduler(SimulationWorld world)
             time += _random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(2 * meanIntervalMs))
         )
         {
-            world.Events.ScheduleAt(time, InjectRandomFault);
+            world.EventQueue.ScheduleAt(time, InjectRandomFault);
             planned++;
         }
 
         for (; planned < MinFaults; planned++)
         {
-            world.Events.ScheduleAt(from + _random.NextInRange(TimeSpan.Zero, until - from), InjectRandomFault);
+            world.EventQueue.ScheduleAt(from + _random.NextInRange(TimeSpan.Zero, until - from), InjectRandomFault);
         }
 
-        for (var index = 0; index < 2 * FallbackKinds.Length; index++)
+        for (var index = 0; index < 2 * FallbackFaultKinds.Length; index++)
         {
-            var kind = FaultKind.FromName(FallbackKinds[index % FallbackKinds.Length]);
-            world.Events.ScheduleAt(
-                until + ((index * FallbackWindow / (2 * FallbackKinds.Length)) - FallbackWindow),
-                () => InjectIfBelowMinimum(kind)
+            var kind = FaultKind.FromName(FallbackFaultKinds[index % FallbackFaultKinds.Length]);
+            world.EventQueue.ScheduleAt(
+                until + ((index * FallbackWindow / (2 * FallbackFaultKinds.Length)) - FallbackWindow),
+                () => InjectIfTooFewFaults(kind)
             );
         }
 
         var crash = FaultKind.FromName(_random.NextBool(0.5) ? "leader killed" : "leader power loss");
-        world.Events.ScheduleAt(from + _random.NextInRange(TimeSpan.Zero, (until - from) / 2), () =>
+        world.EventQueue.ScheduleAt(from + _random.NextInRange(TimeSpan.Zero, (until - from) / 2), () =>
             InjectWithRetries(crash, int.MaxValue)
         );
     }
@@ -80,22 +80,22 @@ internal sealed class FaultScheduler(SimulationWorld world)
     /// <summary>Whether a pause, a cut or a drift is on a member that led when it began.</summary>
     public bool IsFaultyLeader(MemberId member) =>
         _faultyLeaders.TryGetValue(member, out var interval)
-        && world.Events.Now >= interval.From
-        && world.Events.Now < interval.To;
+        && world.EventQueue.Now >= interval.From
+        && world.EventQueue.Now < interval.To;
 
     /// <summary>Whether such a fault ended a short while ago.</summary>
-    public bool WasFaultyLeader(MemberId member) =>
+    public bool WasRecentlyFaultyLeader(MemberId member) =>
         _faultyLeaders.TryGetValue(member, out var interval)
-        && world.Events.Now >= interval.To
-        && world.Events.Now < interval.To + PostFaultWindow;
+        && world.EventQueue.Now >= interval.To
+        && world.EventQueue.Now < interval.To + PostFaultWindow;
 
     /// <summary>A fault is on a member.</summary>
-    public void SetTarget(MemberId member, bool isLeader)
+    public void SetFaultTarget(MemberId member, bool isLeader)
     {
-        CurrentTarget = member;
+        LatestFaultTarget = member;
         if (isLeader)
         {
-            _faultyLeaders[member] = (world.Events.Now, Instant.DistantFuture);
+            _faultyLeaders[member] = (world.EventQueue.Now, Instant.DistantFuture);
         }
     }
 
@@ -119,44 +119,45 @@ internal sealed class FaultScheduler(SimulationWorld world)
             EndLeaderFaultInterval(member);
         }
 
-        CurrentTarget = null;
-        world.Network.Heal();
+        LatestFaultTarget = null;
+        world.Network.HealAllLinks();
         foreach (var host in world.Hosts)
         {
             host.ClearFaults();
         }
     }
 
-    private void InjectIfBelowMinimum(FaultKind kind)
+    private void InjectIfTooFewFaults(FaultKind kind)
     {
         if (_countsByKind.Values.Sum() < MinFaults || _countsByKind.Count < MinFaultKinds)
         {
-            InjectWithRetries(kind, MaxAttempts);
+            InjectWithRetries(kind, MaxInjectionAttempts);
         }
     }
 
     /// <summary>
     /// Tries a kind for a while, and another one when it does not come to it: some need more members than there are.
     /// </summary>
-    private void InjectRandomFault() => InjectWithRetries(world.Profile.Theme.PickKind(_random), MaxAttempts);
+    private void InjectRandomFault() =>
+        InjectWithRetries(world.Profile.FaultTheme.PickFaultKind(_random), MaxInjectionAttempts);
 
     private void InjectWithRetries(FaultKind kind, int remainingAttempts)
     {
-        if (HasEnded)
+        if (HasFaultPhaseEnded)
         {
             return;
         }
 
-        var previousTarget = CurrentTarget;
-        CurrentTarget = null;
+        var previousTarget = LatestFaultTarget;
+        LatestFaultTarget = null;
         if (kind.Inject(new FaultContext(world, _random, kind)) is { } heal)
         {
             ScheduleHeal(kind, heal);
         }
         else
         {
-            CurrentTarget = previousTarget;
-            world.Events.ScheduleAfter(
+            LatestFaultTarget = previousTarget;
+            world.EventQueue.ScheduleAfter(
                 RetryDelay,
                 remainingAttempts > 0 ? () => InjectWithRetries(kind, remainingAttempts - 1) : InjectRandomFault
             );
@@ -165,7 +166,7 @@ internal sealed class FaultScheduler(SimulationWorld world)
 
     private void ScheduleHeal(FaultKind kind, Action heal)
     {
-        var target = CurrentTarget;
+        var target = LatestFaultTarget;
         var isHealed = false;
         void HealOnce()
         {
@@ -180,7 +181,7 @@ internal sealed class FaultScheduler(SimulationWorld world)
         }
 
         _healActions.Add(HealOnce);
-        world.Events.ScheduleAfter(
+        world.EventQueue.ScheduleAfter(
             _random.NextInRange(
                 TimeSpan.FromMilliseconds(20),
                 TimeSpan.FromMilliseconds(_random.NextBool(0.5) ? 700 : 5000)
@@ -197,7 +198,7 @@ internal sealed class FaultScheduler(SimulationWorld world)
             && interval.To == Instant.DistantFuture
         )
         {
-            _faultyLeaders[id] = (interval.From, world.Events.Now);
+            _faultyLeaders[id] = (interval.From, world.EventQueue.Now);
         }
     }
 }

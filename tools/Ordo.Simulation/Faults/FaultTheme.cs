@@ -5,9 +5,9 @@ namespace Ordo.Simulation;
 /// <summary>
 /// What the faults of a seed are mostly about, so that rare schedules come in few seeds. Most mix in all other kinds.
 /// </summary>
-internal sealed record FaultTheme(string Name, params IReadOnlyList<string> Kinds)
+internal sealed record FaultTheme(string Name, params IReadOnlyList<string> FaultKindNames)
 {
-    private static readonly FaultTheme[] Themes =
+    private static readonly FaultTheme[] AllThemes =
     [
         new("all"),
         new(
@@ -86,27 +86,27 @@ internal sealed record FaultTheme(string Name, params IReadOnlyList<string> Kind
     public bool StressesSnapshots { get; init; }
 
     /// <summary>Whether other kinds come, too.</summary>
-    public bool IncludesOtherKinds { get; init; } = true;
+    public bool IncludesOtherFaultKinds { get; init; } = true;
 
     /// <summary>The shortest election time-out, if the theme wants one.</summary>
     public TimeSpan? ElectionTimeout { get; init; }
 
     /// <summary>How many members, if the theme wants a number.</summary>
-    public int? MemberCount => Kinds.Count == 0 ? null : 3;
+    public int? MemberCount => FaultKindNames.Count == 0 ? null : 3;
 
     /// <summary>The names of all themes.</summary>
-    public static IEnumerable<string> Names => Themes.Select(theme => theme.Name);
+    public static IEnumerable<string> AllThemeNames => AllThemes.Select(theme => theme.Name);
 
     /// <summary>The theme of a name.</summary>
-    public static FaultTheme FromName(string name) => Themes.Single(theme => theme.Name == name);
+    public static FaultTheme FromName(string name) => AllThemes.Single(theme => theme.Name == name);
 
     /// <summary>Draws the theme of a seed.</summary>
     public static FaultTheme PickRandom(SeededRandom random) =>
-        Themes[random.NextBool(0.3) ? 0 : random.Next(Themes.Length)];
+        AllThemes[random.NextBool(0.3) ? 0 : random.Next(AllThemes.Length)];
 
     /// <summary>Draws the kind of one fault.</summary>
-    public FaultKind PickKind(SeededRandom random) =>
-        Kinds.Count > 0 && (!IncludesOtherKinds || random.NextBool(0.7))
-            ? FaultKind.FromName(Kinds[random.Next(Kinds.Count)])
-            : FaultKind.RandomKinds[random.Next(FaultKind.RandomKinds.Count)];
+    public FaultKind PickFaultKind(SeededRandom random) =>
+        FaultKindNames.Count > 0 && (!IncludesOtherFaultKinds || random.NextBool(0.7))
+            ? FaultKind.FromName(FaultKindNames[random.Next(FaultKindNames.Count)])
+            : FaultKind.RandomlyScheduledKinds[random.Next(FaultKind.RandomlyScheduledKinds.Count)];
 }

@@ -26,9 +26,9 @@ internal sealed class MembershipFaults(SimulationWorld world)
     private readonly SeededRandom _random = world.CreateRandom("member faults");
 
     /// <summary>How many members are not yet what they are to be.</summary>
-    public int InProgress { get; private set; }
+    public int ActiveFaultCount { get; private set; }
 
-    public void Schedule(Instant from, Instant until)
+    public void ScheduleFaults(Instant from, Instant until)
     {
         for (
             var time = from;
@@ -36,7 +36,7 @@ internal sealed class MembershipFaults(SimulationWorld world)
             time += _random.NextInRange(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(12))
         )
         {
-            world.Events.ScheduleAt(time, () =>
+            world.EventQueue.ScheduleAt(time, () =>
             {
                 var kind = Kinds[_random.Next(Kinds.Count)];
                 kind.Inject(new FaultContext(world, _random, kind));
@@ -50,7 +50,7 @@ internal sealed class MembershipFaults(SimulationWorld world)
         var hosts = context.World.Hosts;
         if (
             hosts.Count < 3
-            || context.World.MembershipFaults.InProgress > 0
+            || context.World.MembershipFaults.ActiveFaultCount > 0
             || hosts.Any(host => host.HasSwappedDirectory || host.LosesPowerOnDiskError || host.RunningProcess is null)
             || context.LeaderOrRandomHost is not { } host
         )
@@ -58,17 +58,17 @@ internal sealed class MembershipFaults(SimulationWorld world)
             return null;
         }
 
-        context.World.MembershipFaults.InProgress++;
-        context.SetTarget(host);
+        context.World.MembershipFaults.ActiveFaultCount++;
+        context.SetTargetHost(host);
         inject(context, host);
         context.RecordFault();
-        return FaultContext.NothingToHeal;
+        return FaultContext.NoOpHealAction;
     }
 
     private static void ReplaceDisk(FaultContext context, SimulatedHost host)
     {
         host.ReplaceDisk();
-        host.StartAfter(context.PickDuration(5, 3000));
+        host.StartProcessAfter(context.PickDuration(5, 3000));
         RejoinAsVoter(context, host);
     }
 
@@ -77,23 +77,23 @@ internal sealed class MembershipFaults(SimulationWorld world)
     /// </summary>
     private static void RemountReplacedDisk(FaultContext context, SimulatedHost host)
     {
-        var (oldDisk, directoryId) = (host.Disk, host.Process!.Bootstrap.Identity.DirectoryId);
+        var (oldDisk, directoryId) = (host.Disk, host.Process!.BootstrapMachine.Identity.DirectoryId);
         host.ReplaceDisk();
         RequestChangeUntilDone(
             context,
             () =>
-                FindReconfigurableLeader(context) is not { } leader ? null
+                FindLeaderSupportingMembershipChanges(context) is not { } leader ? null
                 : leader.Configuration.FindByDirectoryId(directoryId) is null
                     ? (null, IsRemovedFromAllPeers(context, host, directoryId))
-                : (new MembershipChange.Replace(host.Id.Value), false),
+                : (new MembershipChange.ReplaceMember(host.MemberId.Value), false),
             () =>
             {
-                host.SwapDirectory(oldDisk);
-                host.Start();
-                context.World.Events.ScheduleAfter(context.PickDuration(100, 3000), () =>
+                host.SwapDataDirectory(oldDisk);
+                host.StartProcess();
+                context.World.EventQueue.ScheduleAfter(context.PickDuration(100, 3000), () =>
                 {
                     host.ReplaceDisk();
-                    host.Start();
+                    host.StartProcess();
                     RejoinAsVoter(context, host);
                 });
             }
@@ -108,7 +108,7 @@ internal sealed class MembershipFaults(SimulationWorld world)
             other == host
             || (
                 other.Process is { } process
-                && process.Bootstrap.Identity.Configuration?.FindByDirectoryId(directoryId) is null
+                && process.BootstrapMachine.Identity.Configuration?.FindByDirectoryId(directoryId) is null
             )
         );
 
@@ -116,22 +116,22 @@ internal sealed class MembershipFaults(SimulationWorld world)
         RequestChangeUntilDone(
             context,
             () =>
-                FindReconfigurableLeader(context) is not { } leader ? null
-                : leader.Configuration[host.Id.Value] is null ? (null, true)
-                : (new MembershipChange.Remove(host.Id.Value), false),
-            () => context.World.Events.ScheduleAfter(context.PickDuration(5, 3000), () =>
+                FindLeaderSupportingMembershipChanges(context) is not { } leader ? null
+                : leader.Configuration[host.MemberId.Value] is null ? (null, true)
+                : (new MembershipChange.RemoveMember(host.MemberId.Value), false),
+            () => context.World.EventQueue.ScheduleAfter(context.PickDuration(5, 3000), () =>
                 {
                     host.ReplaceDisk();
-                    host.Start();
+                    host.StartProcess();
                     RejoinAsVoter(context, host);
                 })
         );
 
     private static void InjectBitRotWhileStopped(FaultContext context, SimulatedHost host)
     {
-        host.Kill();
+        host.KillProcess();
         InjectBitRot(context, host);
-        host.StartAfter(context.PickDuration(5, 500));
+        host.StartProcessAfter(context.PickDuration(5, 500));
     }
 
     /// <summary>
@@ -143,11 +143,11 @@ internal sealed class MembershipFaults(SimulationWorld world)
         disk.FlipBits(file, offset, (byte)context.Random.NextInRange(1, 255));
         host.IsDiskCorrupt = true;
         var corruptByte = disk.ReadAllBytes(file)[offset];
-        context.World.Trace.WriteLine($"M{host.Id} has lost a byte of {file} at {offset}");
+        context.World.Trace.WriteLine($"M{host.MemberId} has lost a byte of {file} at {offset}");
         RequestChangeUntilDone(
             context,
             () =>
-                FindReconfigurableLeader(context) is { } leader && host.Process is { } process
+                FindLeaderSupportingMembershipChanges(context) is { } leader && host.Process is { } process
                     ? (
                         null,
                         (
@@ -155,14 +155,14 @@ internal sealed class MembershipFaults(SimulationWorld world)
                             || !disk.ListFiles().Contains(file)
                             || disk.ReadAllBytes(file)[offset] != corruptByte
                         )
-                            && leader.Configuration.FindByDirectoryId(process.Bootstrap.Identity.DirectoryId)
+                            && leader.Configuration.FindByDirectoryId(process.BootstrapMachine.Identity.DirectoryId)
                                 is { IsVoter: true }
                     )
                     : null,
             () =>
             {
                 host.IsDiskCorrupt = false;
-                context.World.MembershipFaults.InProgress--;
+                context.World.MembershipFaults.ActiveFaultCount--;
             }
         );
     }
@@ -174,7 +174,7 @@ internal sealed class MembershipFaults(SimulationWorld world)
     private static (string File, long Offset) PickByteToCorrupt(FaultContext context, MemoryDisk disk)
     {
         var log = LogDump.Read(disk).ToList();
-        var records = log.OfType<RecordItem>().SkipLast(2).ToList();
+        var records = log.OfType<ScannedRecord>().SkipLast(2).ToList();
         var snapshot = disk.ListFiles().LastOrDefault(name => name.EndsWith(".snap", StringComparison.Ordinal));
         if (snapshot is not null && context.Random.NextBool(0.3))
         {
@@ -197,10 +197,10 @@ internal sealed class MembershipFaults(SimulationWorld world)
         RequestChangeUntilDone(
             context,
             () =>
-                FindReconfigurableLeader(context) is not { } leader || host.Process is not { } process
+                FindLeaderSupportingMembershipChanges(context) is not { } leader || host.Process is not { } process
                     ? null
                     : GetNextRejoinStep(leader, host, process, asLearner),
-            () => context.World.MembershipFaults.InProgress--
+            () => context.World.MembershipFaults.ActiveFaultCount--
         );
     }
 
@@ -210,21 +210,21 @@ internal sealed class MembershipFaults(SimulationWorld world)
         MemberProcess process,
         bool asLearner
     ) =>
-        leader.Configuration[host.Id.Value] switch
+        leader.Configuration[host.MemberId.Value] switch
         {
-            null => (new MembershipChange.Add(process.BeginHandshake(MemberId.None), asLearner), false),
+            null => (new MembershipChange.AddMember(process.BeginHandshake(MemberId.None), asLearner), false),
             { IsWaitingToJoin: true } => null,
-            { } entry when entry.DirectoryId != process.Bootstrap.Identity.DirectoryId => (
-                new MembershipChange.Replace(host.Id.Value),
+            { } entry when entry.DirectoryId != process.BootstrapMachine.Identity.DirectoryId => (
+                new MembershipChange.ReplaceMember(host.MemberId.Value),
                 false
             ),
-            { ShouldBeVoter: false } => (new MembershipChange.Promote(host.Id.Value), false),
+            { ShouldBeVoter: false } => (new MembershipChange.PromoteLearner(host.MemberId.Value), false),
             { } entry => (null, entry.IsVoter),
         };
 
     /// <summary>The leader, when its program knows of such changes.</summary>
-    private static Member? FindReconfigurableLeader(FaultContext context) =>
-        context.Leader is { SupportedFeatureLevel: >= FeatureLevel.MembershipChanges } leader
+    private static Member? FindLeaderSupportingMembershipChanges(FaultContext context) =>
+        context.LeaderHost is { SupportedFeatureLevel: >= FeatureLevel.MembershipChanges } leader
             ? leader.RunningProcess?.Member
             : null;
 
@@ -238,7 +238,7 @@ internal sealed class MembershipFaults(SimulationWorld world)
         FaultContext context,
         Func<(MembershipChange? Change, bool IsDone)?> getNextStep,
         Action onDone
-    ) => context.World.Events.ScheduleAfter(context.Random.NextInRange(TimeSpan.Zero, 2 * PollInterval), () =>
+    ) => context.World.EventQueue.ScheduleAfter(context.Random.NextInRange(TimeSpan.Zero, 2 * PollInterval), () =>
         {
             var step = getNextStep();
             if (step is { IsDone: true })
@@ -249,7 +249,7 @@ internal sealed class MembershipFaults(SimulationWorld world)
 
             if (step is { Change: { } change })
             {
-                context.Leader!.RunningProcess!.Post(
+                context.LeaderHost!.RunningProcess!.PostInput(
                     new MembershipChangeInput(new TracingCallback(context.World, change), change, Principal.System)
                 );
             }

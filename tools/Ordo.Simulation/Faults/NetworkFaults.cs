@@ -23,14 +23,14 @@ internal static class NetworkFaults
             return null;
         }
 
-        var side = hosts.ToDictionary(host => host.Id, _ => context.Random.NextBool(0.5));
-        side[hosts[0].Id] = true;
-        side[hosts[1].Id] = false;
+        var side = hosts.ToDictionary(host => host.MemberId, _ => context.Random.NextBool(0.5));
+        side[hosts[0].MemberId] = true;
+        side[hosts[1].MemberId] = false;
         var links =
             from a in hosts
             from b in hosts
-            where side[a.Id] != side[b.Id]
-            select context.World.Network[a.Id, b.Id];
+            where side[a.MemberId] != side[b.MemberId]
+            select context.World.Network[a.MemberId, b.MemberId];
         return CutLinks(context, [.. links]);
     }
 
@@ -40,22 +40,22 @@ internal static class NetworkFaults
     /// </summary>
     private static Action? IsolateLeader(FaultContext context, bool outbound, bool inbound)
     {
-        if (context.World.Hosts.Count < 2 || context.Leader is not { } leader)
+        if (context.World.Hosts.Count < 2 || context.LeaderHost is not { } leader)
         {
             return null;
         }
 
-        context.SetTarget(leader, asLeader: true);
+        context.SetTargetHost(leader, asLeader: true);
         var network = context.World.Network;
         var links = network
-            .GetLinksFrom(leader.Id)
+            .GetLinksFrom(leader.MemberId)
             .Where(_ => outbound)
-            .Concat(network.GetLinksTo(leader.Id).Where(_ => inbound))
+            .Concat(network.GetLinksTo(leader.MemberId).Where(_ => inbound))
             .ToList();
         var heal = CutLinks(context, links);
         if (context.Random.NextBool(0.4))
         {
-            links.ForEach(link => link.Reset());
+            links.ForEach(link => link.ResetConnection());
         }
 
         return heal;
@@ -71,7 +71,7 @@ internal static class NetworkFaults
 
         var from = context.Random.Next(hosts.Count);
         var to = (from + 1 + context.Random.Next(hosts.Count - 1)) % hosts.Count;
-        return CutLinks(context, [context.World.Network[hosts[from].Id, hosts[to].Id]]);
+        return CutLinks(context, [context.World.Network[hosts[from].MemberId, hosts[to].MemberId]]);
     }
 
     private static Action? ResetConnections(FaultContext context)
@@ -81,19 +81,19 @@ internal static class NetworkFaults
             return null;
         }
 
-        context.SetTarget(host);
+        context.SetTargetHost(host);
         foreach (
             var link in context
-                .World.Network.GetLinksFrom(host.Id)
-                .Concat(context.World.Network.GetLinksTo(host.Id))
+                .World.Network.GetLinksFrom(host.MemberId)
+                .Concat(context.World.Network.GetLinksTo(host.MemberId))
                 .Where(_ => context.Random.NextBool(0.7))
         )
         {
-            link.Reset();
+            link.ResetConnection();
         }
 
         context.RecordFault();
-        return FaultContext.NothingToHeal;
+        return FaultContext.NoOpHealAction;
     }
 
     private static Action? DegradeNetwork(FaultContext context)
@@ -104,9 +104,9 @@ internal static class NetworkFaults
         }
 
         var network = context.World.Network;
-        network.Profile = context.World.Profile.Network.Degrade(context.Random);
+        network.Profile = context.World.Profile.NetworkProfile.Degrade(context.Random);
         context.RecordFault();
-        return () => network.Profile = context.World.Profile.Network;
+        return () => network.Profile = context.World.Profile.NetworkProfile;
     }
 
     private static Action CutLinks(FaultContext context, List<NetworkLink> links)

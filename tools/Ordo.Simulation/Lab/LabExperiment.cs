@@ -19,7 +19,7 @@ internal sealed class LabExperiment
     /// <summary>See <see cref="MinMembers"/>.</summary>
     public const int MaxMembers = 7;
 
-    private Queue<(Instant Time, Action Inject)> _scheduledFaults = [];
+    private Queue<(Instant Time, Action InjectFault)> _scheduledFaults = [];
 
     /// <param name="seed">Says what nobody else decides: delays, who votes first, what clients ask for.</param>
     /// <param name="memberCount"><see cref="MinMembers"/> to <see cref="MaxMembers"/>.</param>
@@ -37,7 +37,7 @@ internal sealed class LabExperiment
         World = new SimulationWorld(seed, CreateProfile(memberCount));
         foreach (var host in World.Hosts)
         {
-            host.Clock.WallOffsetMs = 0; // Clocks are wrong when somebody sets them wrong.
+            host.Clock.WallClockOffsetMs = 0; // Clocks are wrong when somebody sets them wrong.
         }
 
         ScheduleFaults(faults);
@@ -52,7 +52,7 @@ internal sealed class LabExperiment
 
     /// <summary>Injects a fault now.</summary>
     /// <exception cref="FormatException">There is none of that name in this world.</exception>
-    public void Inject(string spec) => RunCapturingViolation(ManualFaults.Parse(World, spec));
+    public void InjectFault(string spec) => RunCapturingViolation(ManualFaults.ParseFaultSpec(World, spec));
 
     /// <summary>
     /// Says which faults are still to come, in place of what was said before. They happen when their time comes, those
@@ -62,9 +62,9 @@ internal sealed class LabExperiment
     public void ScheduleFaults(IEnumerable<ManualFault> faults) =>
         _scheduledFaults = new(
             faults
-                .Where(fault => fault.Time >= World.Events.Now)
+                .Where(fault => fault.Time >= World.EventQueue.Now)
                 .OrderBy(fault => fault.Time.Microseconds)
-                .Select(fault => (fault.Time, ManualFaults.Parse(World, fault.Spec)))
+                .Select(fault => (fault.Time, ManualFaults.ParseFaultSpec(World, fault.Spec)))
         );
 
     /// <summary>Lets everything happen that is due before an instant.</summary>
@@ -74,13 +74,13 @@ internal sealed class LabExperiment
             while (_scheduledFaults.TryPeek(out var fault) && fault.Time < instant)
             {
                 World.RunUntil(fault.Time);
-                _scheduledFaults.Dequeue().Inject();
+                _scheduledFaults.Dequeue().InjectFault();
             }
 
             World.RunUntil(instant);
         });
 
-    private void RunCapturingViolation(Action action) => Violation ??= InvariantViolationException.Capture(action);
+    private void RunCapturingViolation(Action action) => Violation ??= InvariantViolationException.RunAndCatch(action);
 
     /// <summary>
     /// Members in neighbouring cities, so that messages can be seen on their way, with 50 requests a second. Snapshots
@@ -101,7 +101,7 @@ internal sealed class LabExperiment
             CheckQuorum = true,
             UseConflictHints = true,
             FastElectionOnDisconnect = true,
-            Network = new NetworkProfile(
+            NetworkProfile = new NetworkProfile(
                 TimeSpan.FromMilliseconds(8),
                 TimeSpan.FromMilliseconds(14),
                 LatencySpikeChance: 0,
@@ -116,7 +116,7 @@ internal sealed class LabExperiment
             MaxAppliedEntriesPerStep = 4096,
             HasTopics = true,
             HasRollingUpgrade = false,
-            TopicQuotaBytes = Quotas.Default.TopicBytes,
-            Theme = FaultTheme.FromName("all"),
+            TopicQuotaBytes = Quotas.Default.MaxTopicBytes,
+            FaultTheme = FaultTheme.FromName("all"),
         };
 }

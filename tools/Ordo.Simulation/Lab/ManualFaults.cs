@@ -12,33 +12,33 @@ internal static class ManualFaults
     private static readonly Dictionary<string, Action<SimulationWorld>> ClusterFaults = new()
     {
         ["storm"] = world =>
-            world.Network.Profile = world.Profile.Network with
+            world.Network.Profile = world.Profile.NetworkProfile with
             {
-                MaxDelay = 5 * world.Profile.Network.MaxDelay,
+                MaxDelay = 5 * world.Profile.NetworkProfile.MaxDelay,
                 LatencySpikeChance = 0.05,
                 LossChance = 0.15,
                 DuplicateChance = 0.1,
                 PreservesOrder = false,
             },
-        ["calm"] = world => world.Network.Profile = world.Profile.Network,
-        ["heal"] = world => world.Network.Heal(),
+        ["calm"] = world => world.Network.Profile = world.Profile.NetworkProfile,
+        ["heal"] = world => world.Network.HealAllLinks(),
     };
 
     private static readonly Dictionary<string, Action<SimulationWorld, SimulatedHost>> HostFaults = new()
     {
-        ["kill"] = (_, host) => host.Kill(),
+        ["kill"] = (_, host) => host.KillProcess(),
         ["power"] = LosePower,
-        ["start"] = (_, host) => host.Start(),
+        ["start"] = (_, host) => host.StartProcess(),
         ["silence"] = (world, host) =>
-            world.Network.GetLinksFrom(host.Id).ToList().ForEach(link => link.Cut(buffersMessages: false)),
+            world.Network.GetLinksFrom(host.MemberId).ToList().ForEach(link => link.Cut(buffersMessages: false)),
         ["freeze"] = (_, host) => host.Process?.Pause(),
         ["thaw"] = (_, host) => host.Process?.Resume(),
         ["slow"] = (_, host) => host.DiskLatencyFactor = 50,
         ["hang"] = (_, host) => host.IsDiskHung = true,
         ["full"] = (_, host) => host.Disk.CapacityBytes = host.Disk.CapacityBytes - host.Disk.FreeBytes,
         ["lie"] = (_, host) =>
-            host.LyingDiskDurableState ??= host.RunningProcess is { } process
-                ? (host.Disk.Copy(), CrashFaults.GetNewestPossibleRecord(process))
+            host.DurableStateWhileFlushesIgnored ??= host.RunningProcess is { } process
+                ? (host.Disk.Copy(), CrashFaults.GetNewestLogRecordInDiskCopy(process))
                 : null,
         ["clock"] = SkewClock,
         ["repair"] = RepairHost,
@@ -61,7 +61,7 @@ internal static class ManualFaults
 
     /// <summary>What a word stands for in a world.</summary>
     /// <exception cref="FormatException">There is no such thing, or no such member.</exception>
-    public static Action Parse(SimulationWorld world, string spec)
+    public static Action ParseFaultSpec(SimulationWorld world, string spec)
     {
         var parts = spec.Split('-');
         if (parts.Length == 1 && ClusterFaults.TryGetValue(parts[0], out var clusterFault))
@@ -86,7 +86,7 @@ internal static class ManualFaults
             && from != to
         )
         {
-            return () => linkFault(world.Network, from.Id, to.Id);
+            return () => linkFault(world.Network, from.MemberId, to.MemberId);
         }
 
         throw new FormatException(
@@ -109,15 +109,16 @@ internal static class ManualFaults
     private static void SkewClock(SimulationWorld world, SimulatedHost host)
     {
         if (
-            world.Hosts.Where(other => other != host && other.Clock.WallOffsetMs != 0).ToList() is { Count: > 0 } skewed
+            world.Hosts.Where(other => other != host && other.Clock.WallClockOffsetMs != 0).ToList()
+                is { Count: > 0 } skewed
             && skewed.Count >= (world.Hosts.Count - 1) / 2
         )
         {
             ResetClock(world, skewed[0]);
         }
 
-        host.Clock.WallOffsetMs = 3_600_000;
-        host.Clock.SetDrift(world.Events.Now, 100_000);
+        host.Clock.WallClockOffsetMs = 3_600_000;
+        host.Clock.SetDrift(world.EventQueue.Now, 100_000);
     }
 
     /// <summary>
@@ -126,19 +127,19 @@ internal static class ManualFaults
     /// </summary>
     private static void LosePower(SimulationWorld world, SimulatedHost host)
     {
-        var durableState = host.LyingDiskDurableState;
-        host.LyingDiskDurableState = null;
+        var durableState = host.DurableStateWhileFlushesIgnored;
+        host.DurableStateWhileFlushesIgnored = null;
         host.LosePower();
         if (durableState is { } copy && CrashFaults.IsRollbackDetectable(world, host, copy.Newest))
         {
-            host.SwapDirectory(copy.Disk);
+            host.SwapDataDirectory(copy.Disk);
         }
     }
 
     private static void ResetClock(SimulationWorld world, SimulatedHost host)
     {
-        host.Clock.WallOffsetMs = 0;
-        host.Clock.SetDrift(world.Events.Now, 0);
+        host.Clock.WallClockOffsetMs = 0;
+        host.Clock.SetDrift(world.EventQueue.Now, 0);
     }
 
     private static void RepairHost(SimulationWorld world, SimulatedHost host)
@@ -149,7 +150,7 @@ internal static class ManualFaults
             host.RestoreOriginalDirectory();
         }
 
-        host.LyingDiskDurableState = null;
+        host.DurableStateWhileFlushesIgnored = null;
         host.DiskLatencyFactor = 1;
         host.IsDiskHung = false;
         host.Disk.CapacityBytes = long.MaxValue;

@@ -17,7 +17,7 @@ internal sealed class InMemoryBackup
     }
 
     /// <summary>Returns a new copy of the state.</summary>
-    public OrdoState Load()
+    public OrdoState LoadState()
     {
         using var file = new MemoryStream(_bytes);
         return BackupFile.Read(file).State;

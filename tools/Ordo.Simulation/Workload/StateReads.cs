@@ -14,25 +14,27 @@ internal sealed record StateRead(string Name, Func<OrdoState, SeededRandom, stri
 /// <summary>Every way of reading the state, aimed at the names of the <see cref="CommandGenerator"/>.</summary>
 internal static class StateReads
 {
-    private const int MaxNames = 100;
+    private const int MaxListedNames = 100;
 
     /// <summary>A new read needs one entry here. A test fails while a public method of a table is missing.</summary>
     public static IReadOnlyList<StateRead> All { get; } =
     [
-        new("SequenceTable.List", (state, _) => Join(state.Sequences.List(CommandGenerator.Prefix, MaxNames))),
-        new("SequenceTable.ListFences", (state, _) => Join(state.Sequences.ListFences())),
+        new("SequenceTable.List", (state, _) =>
+            JoinWithCommas(state.Sequences.List(CommandGenerator.NamePrefix, MaxListedNames))
+        ),
+        new("SequenceTable.ListFences", (state, _) => JoinWithCommas(state.Sequences.ListFences())),
         new("SequenceTable.TryGet", (state, random) =>
             $"{state.Sequences.TryGet(PickSequenceName(state, random), out var info)} {info}"
         ),
         new("SequenceTable.TryGetKey", (state, random) =>
-            $"{state.Sequences.TryGetKey(PickSequenceName(state, random), PickKey(random), state.TimeMs, out var key)} {key}"
+            $"{state.Sequences.TryGetIdempotencyKeyInfo(PickSequenceName(state, random), PickIdempotencyKey(random), state.TimeMs, out var key)} {key}"
         ),
         new("RegisterTable.Describe", DescribeRegister),
         new("RegisterTable.ReadPage", ReadRegister),
-        new("TopicTable.List", (state, _) => Join(state.Topics.List("", MaxNames).Select(Format))),
-        new("TopicTable.Find", (state, random) => Format(state.Topics.Find(PickTopicName(random)))),
+        new("TopicTable.List", (state, _) => JoinWithCommas(state.Topics.List("", MaxListedNames).Select(FormatTopic))),
+        new("TopicTable.Find", (state, random) => FormatTopic(state.Topics.Find(PickTopicName(random)))),
         new("TopicTable.BindCursor", (state, random) =>
-            $"{state.Topics.BindCursor(PickTopicName(random), new TopicCursor(0, 1))}"
+            $"{state.Topics.BindCursorToTopicId(PickTopicName(random), new TopicCursor(0, 1))}"
         ),
         new("TopicTable.Read", ReadTopic),
         new("TopicTable.FindCheckpoint", FindCheckpoint),
@@ -41,10 +43,12 @@ internal static class StateReads
         ),
         new("OrdoState.TryFindResult", FindStoredResult),
         new("AccessTable.Users", (state, _) =>
-            Join(state.Access.Users.Select(user => $"{user.Name} {user.Id} {user.TokenId} {Join(user.Rules)}"))
+            JoinWithCommas(
+                state.Access.Users.Select(user => $"{user.Name} {user.Id} {user.TokenId} {JoinWithCommas(user.Rules)}")
+            )
         ),
         new("AccessTable.IsAllowed", (state, random) =>
-            Join(
+            JoinWithCommas(
                 state.Access.Users.Select(user =>
                     state.Access.IsAllowed(user.TokenPrincipal, Permission.Write, PickTopicName(random))
                 )
@@ -53,21 +57,21 @@ internal static class StateReads
         new("QuotaTable.GetUsage", (state, _) => FormatAllQuotas(state, state.Quotas.GetUsage, state.Quotas.GetUsage)),
         new("QuotaTable.GetLimit", (state, _) => FormatAllQuotas(state, state.Quotas.GetLimit, state.Quotas.GetLimit)),
         new("QuotaTable.GetFractionUsed", (state, _) =>
-            Join(Enum.GetValues<QuotaResource>().Select(state.Quotas.GetFractionUsed))
+            JoinWithCommas(Enum.GetValues<QuotaResource>().Select(state.Quotas.GetFractionUsed))
         ),
         new("Counts", (state, _) =>
-            $"{state.Sequences.Count} {state.Registers.NumberCount} {state.IdempotencyKeyCount} {state.Topics.Count} {state.Topics.Bytes} {state.Sessions.Count} {state.Sessions.ResponseCount}"
+            $"{state.Sequences.Count} {state.Registers.RetainedNumberCount} {state.IdempotencyKeyCount} {state.Topics.Count} {state.Topics.Bytes} {state.Sessions.Count} {state.Sessions.ResponseCount}"
         ),
     ];
 
-    public static StateRead Pick(SeededRandom random) => All[random.Next(All.Count)];
+    public static StateRead PickRandom(SeededRandom random) => All[random.Next(All.Count)];
 
     private static string FormatAllQuotas(
         OrdoState state,
         Func<QuotaResource, QuotaUsage> getForCluster,
         Func<QuotaResource, AccessUser, QuotaUsage> getForUser
     ) =>
-        Join(
+        JoinWithCommas(
             Enum.GetValues<QuotaResource>()
                 .SelectMany(resource =>
                     state.Access.Users.Select(user => getForUser(resource, user)).Append(getForCluster(resource))
@@ -75,8 +79,8 @@ internal static class StateReads
         );
 
     private static string DescribeRegister(OrdoState state, SeededRandom random) =>
-        state.Registers.Describe(PickSequenceName(state, random)) is { } register
-            ? $"{register.Rule} {Join(register.Formats)} {Join(register.Periods)}"
+        state.Registers.DescribeRegister(PickSequenceName(state, random)) is { } register
+            ? $"{register.Rule} {JoinWithCommas(register.Formats)} {JoinWithCommas(register.Periods)}"
             : "";
 
     private static string ReadRegister(OrdoState state, SeededRandom random)
@@ -90,52 +94,52 @@ internal static class StateReads
             state.Position,
             limit
         );
-        return $"{status} {page?.Next} {Join(page?.Numbers)}";
+        return $"{status} {page?.NextCursor} {JoinWithCommas(page?.Numbers)}";
     }
 
     private static string ReadTopic(OrdoState state, SeededRandom random)
     {
-        var page = state.Topics.Read(PickTopicName(random), new TopicCursor(0, random.Next(4)));
+        var page = state.Topics.ReadPage(PickTopicName(random), new TopicCursor(0, random.Next(4)));
         var messages = page?.Messages.Select(message => (message.Offset, message.IsSkipped, message.Data.Length));
-        return $"{page?.Kind} {page?.NextCursor} {Join(messages)}";
+        return $"{page?.Kind} {page?.NextCursor} {JoinWithCommas(messages)}";
     }
 
     private static string FindCheckpoint(OrdoState state, SeededRandom random)
     {
         var checkpoint = state.Topics.FindCheckpoint(PickTopicName(random));
-        return $"{checkpoint?.Offset} {Join(checkpoint?.Parts.Select(part => part.Length))}";
+        return $"{checkpoint?.Offset} {JoinWithCommas(checkpoint?.Parts.Select(part => part.Length))}";
     }
 
     private static string FindStoredResult(OrdoState state, SeededRandom random)
     {
-        var (name, key) = (PickSequenceName(state, random), PickKey(random));
+        var (name, key) = (PickSequenceName(state, random), PickIdempotencyKey(random));
         Command command = random.Next(3) switch
         {
             0 => new NextIdsCommand(name, IdempotencyKey: key),
             1 => new IssueNumbersCommand(name, PeriodRule.MinDate, IdempotencyKey: key),
             _ => new PublishCommand(PickTopicName(random), [new MessageContent(new byte[1])], IdempotencyKey: key),
         };
-        return $"{state.TryFindResult(PickSessionRequestId(state, random), command, Principal.System, out var result)} {result}";
+        return $"{state.TryFindStoredResult(PickSessionRequestId(state, random), command, Principal.System, out var result)} {result}";
     }
 
     private static string PickSequenceName(OrdoState state, SeededRandom random)
     {
         var sequences = state
-            .Sequences.List(CommandGenerator.Prefix, MaxNames)
-            .TakeWhile(sequence => sequence.Name.StartsWith(CommandGenerator.Prefix, StringComparison.Ordinal))
+            .Sequences.List(CommandGenerator.NamePrefix, MaxListedNames)
+            .TakeWhile(sequence => sequence.Name.StartsWith(CommandGenerator.NamePrefix, StringComparison.Ordinal))
             .ToList();
         return sequences.Count == 0 ? "missing" : sequences[random.Next(sequences.Count)].Name;
     }
 
     private static string PickTopicName(SeededRandom random) => CommandGenerator.PickTopicName(random);
 
-    private static string PickKey(SeededRandom random) => CommandGenerator.PickKey(random);
+    private static string PickIdempotencyKey(SeededRandom random) => CommandGenerator.PickIdempotencyKey(random);
 
     /// <summary>The ID of a session is the position at which it was opened, so a recent position may be one.</summary>
     private static SessionRequestId PickSessionRequestId(OrdoState state, SeededRandom random) =>
         new((ulong)Math.Max(1, (long)state.Position - random.Next(50)), RequestNumber: 1, LowestPendingNumber: 1);
 
-    private static string Format(TopicDescription? topic) => $"{topic} {Join(topic?.Consumers)}";
+    private static string FormatTopic(TopicDescription? topic) => $"{topic} {JoinWithCommas(topic?.Consumers)}";
 
-    private static string Join(IEnumerable? values) => string.Join(", ", values?.Cast<object>() ?? []);
+    private static string JoinWithCommas(IEnumerable? values) => string.Join(", ", values?.Cast<object>() ?? []);
 }

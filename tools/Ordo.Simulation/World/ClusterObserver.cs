@@ -12,9 +12,9 @@ namespace Ordo.Simulation;
 internal sealed class ClusterObserver(SimulationWorld world)
 {
     private readonly InvariantCheckers _checkers = world.Checkers;
-    private readonly Dictionary<MemberId, ObservedMember> _observedMembers = [];
+    private readonly Dictionary<MemberId, ObservedMemberState> _observedMembers = [];
 
-    private sealed class ObservedMember
+    private sealed class ObservedMemberState
     {
         public LogIndex AppliedIndex { get; set; }
 
@@ -54,7 +54,7 @@ internal sealed class ClusterObserver(SimulationWorld world)
     /// <summary>A member's directory counts as the cluster's.</summary>
     public void OnBootstrapped(MemberProcess process)
     {
-        if (process.Host is { HasSwappedDirectory: true, IsRolledBack: false })
+        if (process.Host is { HasSwappedDirectory: true, IsDirectoryRolledBack: false })
         {
             throw new InvariantViolationException(
                 "EmptiedDirectory",
@@ -66,7 +66,7 @@ internal sealed class ClusterObserver(SimulationWorld world)
     /// <summary>Messages can go from one member to another: neither may have an older copy of its directory.</summary>
     public static void OnConnected(MemberProcess from, MemberProcess to)
     {
-        if (from.Host.IsRolledBack || to.Host.IsRolledBack)
+        if (from.Host.IsDirectoryRolledBack || to.Host.IsDirectoryRolledBack)
         {
             throw new InvariantViolationException(
                 "RollbackDetection",
@@ -78,14 +78,14 @@ internal sealed class ClusterObserver(SimulationWorld world)
     /// <summary>A member has read its disk.</summary>
     public void OnRecovered(MemberProcess process, RecoveredState recovered)
     {
-        if (process.Host.IsRolledBack)
+        if (process.Host.IsDirectoryRolledBack)
         {
             return; // It has forgotten things, and says nothing to anybody.
         }
 
         var raft = recovered.RaftState;
         world.Counters.RestartsFromSnapshot += raft.SnapshotIndex.Value > 0 ? 1 : 0;
-        _observedMembers[process.Id] = new ObservedMember { AppliedIndex = raft.SnapshotIndex };
+        _observedMembers[process.Id] = new ObservedMemberState { AppliedIndex = raft.SnapshotIndex };
         _checkers.Durability.OnRecovered(
             process.IdWithGeneration,
             raft.SnapshotIndex,
@@ -104,7 +104,7 @@ internal sealed class ClusterObserver(SimulationWorld world)
     /// <summary>A record is flushed.</summary>
     public void OnFlushed(MemberProcess process, PersistBatch batch)
     {
-        if (!process.Host.IsRolledBack)
+        if (!process.Host.IsDirectoryRolledBack)
         {
             _checkers.Durability.OnFlushed(process.IdWithGeneration, batch.PrevLogIndex, batch.Entries.Span);
         }
@@ -120,7 +120,7 @@ internal sealed class ClusterObserver(SimulationWorld world)
     /// <summary>A member has taken a turn, and nothing of what it wants is done yet.</summary>
     public void OnStepCompleted(MemberProcess process, Member member, MemberEffects effects)
     {
-        if (process.Host.IsRolledBack)
+        if (process.Host.IsDirectoryRolledBack)
         {
             return;
         }
@@ -130,7 +130,7 @@ internal sealed class ClusterObserver(SimulationWorld world)
         if (observed.Membership != member.Raft.Membership)
         {
             observed.Membership = member.Raft.Membership;
-            _checkers.MembershipChanges.OnMembershipObserved(observed.Membership);
+            _checkers.MembershipChangeChecker.OnMembershipObserved(observed.Membership);
         }
 
         ObserveLog(process.Id, effects.RecordToPersist?.Batch);
@@ -139,7 +139,7 @@ internal sealed class ClusterObserver(SimulationWorld world)
         ObserveVotes(process, effects);
     }
 
-    private void ObserveRole(MemberProcess process, Member member, ObservedMember observed)
+    private void ObserveRole(MemberProcess process, Member member, ObservedMemberState observed)
     {
         var raft = member.Raft;
         if (raft.Role == observed.Role)
@@ -154,7 +154,7 @@ internal sealed class ClusterObserver(SimulationWorld world)
         {
             world.Counters.LeadersElected++;
             _checkers.ElectionSafety.OnBecameLeader(raft.Term, process.IdWithGeneration, member.Incarnation);
-            _checkers.StateMachineSafety.OnBecameLeader(process.Id, raft.Term, raft.BaseIndex, raft.TermAt);
+            _checkers.StateMachineSafety.OnBecameLeader(process.Id, raft.Term, raft.LastCompactedIndex, raft.TermAt);
             BecameLeader?.Invoke(process);
         }
     }
@@ -178,7 +178,7 @@ internal sealed class ClusterObserver(SimulationWorld world)
     /// What was delivered lies between what was applied before and now; an installed snapshot covers what the log no
     /// longer holds.
     /// </summary>
-    private void ObserveAppliedEntries(MemberProcess process, Member member, ObservedMember observed)
+    private void ObserveAppliedEntries(MemberProcess process, Member member, ObservedMemberState observed)
     {
         var raft = member.Raft;
         if (member.AppliedIndex > observed.AppliedIndex && observed.IsNewLeader)
@@ -188,12 +188,12 @@ internal sealed class ClusterObserver(SimulationWorld world)
         }
 
         for (
-            var index = LogIndex.Max(observed.AppliedIndex, raft.BaseIndex) + 1;
+            var index = LogIndex.Max(observed.AppliedIndex, raft.LastCompactedIndex) + 1;
             index <= member.AppliedIndex;
             index += 1
         )
         {
-            _checkers.OnEntryApplied(process.Id, raft.EntryAt(index), world.Events.Now);
+            _checkers.OnEntryApplied(process.Id, raft.EntryAt(index), world.EventQueue.Now);
         }
 
         observed.AppliedIndex = member.AppliedIndex;
@@ -201,7 +201,7 @@ internal sealed class ClusterObserver(SimulationWorld world)
 
     private void ObserveVotes(MemberProcess process, MemberEffects effects)
     {
-        foreach (var (to, message) in effects.Messages)
+        foreach (var (to, message) in effects.MessagesToSend)
         {
             switch (message)
             {

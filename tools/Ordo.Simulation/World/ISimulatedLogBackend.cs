@@ -9,7 +9,7 @@ namespace Ordo.Simulation;
 internal interface ISimulatedLogBackend
 {
     /// <summary>Takes what the member says to its leader.</summary>
-    void Send(PeerMessage message);
+    void SendToLeader(PeerMessage message);
 
     /// <summary>The member has a durable snapshot up to an entry.</summary>
     void OnSnapshotSaved(LogIndex index);

@@ -20,7 +20,7 @@ internal sealed class MemberClock(Instant start)
     private long _driftPartsPerMillion;
 
     /// <summary>How far the wall clock is off, in milliseconds.</summary>
-    public long WallOffsetMs { get; set; }
+    public long WallClockOffsetMs { get; set; }
 
     /// <summary>
     /// What the monotonic clock shows at an instant of the world that is not before the last change of its rate.
@@ -45,7 +45,8 @@ internal sealed class MemberClock(Instant start)
     }
 
     /// <summary>What the wall clock shows.</summary>
-    public long GetWallClockMs(Instant worldTime) => WallClockStartMs + (worldTime.Microseconds / 1000) + WallOffsetMs;
+    public long GetWallClockMs(Instant worldTime) =>
+        WallClockStartMs + (worldTime.Microseconds / 1000) + WallClockOffsetMs;
 
     /// <summary>From now on the monotonic clock runs fast (or slow, below 0) by so many parts in a million.</summary>
     public void SetDrift(Instant now, long partsPerMillion)

@@ -30,31 +30,31 @@ internal sealed class MemberProcess
     private SimulatedSnapshotWorker? _snapshotWorker;
     private Instant _timerDueAt = Instant.DistantFuture;
     private bool _isStepScheduled;
-    private bool _isOpenStarted;
+    private bool _hasStartedOpeningMember;
 
     public MemberProcess(SimulationWorld world, SimulatedHost host)
     {
         _world = world;
         Host = host;
-        _random = world.CreateRandom($"process {host.Id} {world.Counters.ProcessStarts}");
-        Bootstrap = LoadBootstrapMachine();
+        _random = world.CreateRandom($"process {host.MemberId} {world.Counters.ProcessStarts}");
+        BootstrapMachine = LoadBootstrapMachine();
     }
 
-    public MemberId Id => Host.Id;
+    public MemberId Id => Host.MemberId;
 
     /// <summary>The same with its life.</summary>
-    public MemberId IdWithGeneration => Bootstrap.Identity.Id;
+    public MemberId IdWithGeneration => BootstrapMachine.Identity.MemberIdWithGeneration;
 
     public SimulatedHost Host { get; }
 
     /// <summary>Whether the directory belongs to the cluster (PROMISES 9).</summary>
-    public BootstrapMachine Bootstrap { get; }
+    public BootstrapMachine BootstrapMachine { get; }
 
     /// <summary>The member, once the directory is part of a cluster and has been read.</summary>
     public Member? Member { get; private set; }
 
     /// <summary>What orders for the member, if the others do not.</summary>
-    public ISimulatedLogBackend? Backend { get; private set; }
+    public ISimulatedLogBackend? LogBackend { get; private set; }
 
     /// <summary>Whether this process is gone.</summary>
     public bool HasEnded { get; private set; }
@@ -71,13 +71,15 @@ internal sealed class MemberProcess
 
     /// <summary>What this process greets a peer with.</summary>
     public Handshake BeginHandshake(MemberId peer) =>
-        LimitToSupportedLevel(Bootstrap.BeginHandshake(peer, Member?.Metadata.GetPeerIncarnation(peer))) with
+        LimitHandshakeToFeatureLevel(
+            BootstrapMachine.CreateOutgoingHandshake(peer, Member?.Metadata.GetPeerIncarnation(peer))
+        ) with
         {
             MaxFeatureLevel = Host.SupportedFeatureLevel,
         };
 
     /// <summary>A program of before neither says nor hears that a directory is damaged.</summary>
-    private Handshake LimitToSupportedLevel(Handshake handshake) =>
+    private Handshake LimitHandshakeToFeatureLevel(Handshake handshake) =>
         handshake with
         {
             IsCorrupt = handshake.IsCorrupt && Host.SupportedFeatureLevel >= FeatureLevel.Restores,
@@ -86,28 +88,28 @@ internal sealed class MemberProcess
     /// <summary>Takes a peer's greeting, and gives why the connection is of no use.</summary>
     public HandshakeRejection? HandleHandshake(Handshake handshake)
     {
-        handshake = LimitToSupportedLevel(handshake);
-        Bootstrap.FlushedRecord = Member?.FlushedRecord ?? 0;
-        var configuration = Bootstrap.Identity.Configuration;
-        var rejection = Bootstrap.HandleHandshake(handshake);
+        handshake = LimitHandshakeToFeatureLevel(handshake);
+        BootstrapMachine.FlushedRecordNumber = Member?.FlushedRecordNumber ?? 0;
+        var configuration = BootstrapMachine.Identity.Configuration;
+        var rejection = BootstrapMachine.HandleHandshake(handshake);
         OnBootstrapStateChanged();
-        if (configuration != Bootstrap.Identity.Configuration)
+        if (configuration != BootstrapMachine.Identity.Configuration)
         {
             OnConfigurationChanged();
         }
 
         if (rejection is null or { ShouldNotifyLeader: true })
         {
-            Post(new HandshakeInput(handshake));
+            PostInput(new HandshakeInput(handshake));
         }
 
         return rejection;
     }
 
     /// <summary>The member has applied a roster.</summary>
-    private void ApplyConfiguration(ClusterConfiguration configuration)
+    private void ApplyClusterConfiguration(ClusterConfiguration configuration)
     {
-        Bootstrap.UpdateConfiguration(configuration);
+        BootstrapMachine.UpdateConfiguration(configuration);
         OnBootstrapStateChanged();
         OnConfigurationChanged();
     }
@@ -117,16 +119,16 @@ internal sealed class MemberProcess
     {
         if (
             !HasEnded
-            && Bootstrap.State == BootstrapState.Bootstrapped
-            && TryRunDiskOperation(() => SaveIdentity(Host.Disk, Bootstrap.Identity))
+            && BootstrapMachine.State == BootstrapState.Bootstrapped
+            && TryRunDiskOperation(() => SaveIdentity(Host.Disk, BootstrapMachine.Identity))
         )
         {
-            _world.Network.OnConfigurationChanged(this, Bootstrap.Identity.Configuration!);
+            _world.Network.OnConfigurationChanged(this, BootstrapMachine.Identity.Configuration!);
         }
     }
 
     /// <summary>The monotonic clock as this process sees it.</summary>
-    public Instant Now => Host.Clock.ToLocalTime(_world.Events.Now);
+    public Instant Now => Host.Clock.ToLocalTime(_world.EventQueue.Now);
 
     /// <summary>Makes a directory's identity durable.</summary>
     public static void SaveIdentity(IDisk disk, DirectoryIdentity identity)
@@ -139,8 +141,8 @@ internal sealed class MemberProcess
     /// <summary>Starts: the peers are dialed, and the log is read once the cluster is formed.</summary>
     public void Start()
     {
-        _world.Trace.WriteLine($"M{Id} starts, {Bootstrap.State}");
-        if (!TryRunDiskOperation(() => SaveIdentity(Host.Disk, Bootstrap.Identity)))
+        _world.Trace.WriteLine($"M{Id} starts, {BootstrapMachine.State}");
+        if (!TryRunDiskOperation(() => SaveIdentity(Host.Disk, BootstrapMachine.Identity)))
         {
             return;
         }
@@ -155,29 +157,29 @@ internal sealed class MemberProcess
     /// <summary>Formation may have learned something: it is kept, and a formed member is opened.</summary>
     private void OnBootstrapStateChanged()
     {
-        if (Bootstrap.State == BootstrapState.RolledBack && !HasEnded)
+        if (BootstrapMachine.State == BootstrapState.RolledBack && !HasEnded)
         {
-            if (TryRunDiskOperation(() => SaveIdentity(Host.Disk, Bootstrap.Identity)))
+            if (TryRunDiskOperation(() => SaveIdentity(Host.Disk, BootstrapMachine.Identity)))
             {
                 Host.HandleRollbackDetected();
             }
         }
-        else if (Bootstrap.State == BootstrapState.Removed && !HasEnded)
+        else if (BootstrapMachine.State == BootstrapState.Removed && !HasEnded)
         {
             Host.HandleMemberRemoved();
         }
-        else if (Bootstrap.State == BootstrapState.Replaced && !HasEnded)
+        else if (BootstrapMachine.State == BootstrapState.Replaced && !HasEnded)
         {
             Host.HandleMemberReplaced();
         }
 
-        if (HasEnded || _isOpenStarted || Bootstrap.State != BootstrapState.Bootstrapped)
+        if (HasEnded || _hasStartedOpeningMember || BootstrapMachine.State != BootstrapState.Bootstrapped)
         {
             return;
         }
 
-        _isOpenStarted = true;
-        if (TryRunDiskOperation(() => SaveIdentity(Host.Disk, Bootstrap.Identity)))
+        _hasStartedOpeningMember = true;
+        if (TryRunDiskOperation(() => SaveIdentity(Host.Disk, BootstrapMachine.Identity)))
         {
             ScheduleDiskOperation(
                 _random.NextInRange(TimeSpan.FromMicroseconds(200), TimeSpan.FromMilliseconds(30)),
@@ -187,7 +189,7 @@ internal sealed class MemberProcess
     }
 
     /// <summary>Hands an input to the member; it takes a turn soon.</summary>
-    public void Post(MemberInput input)
+    public void PostInput(MemberInput input)
     {
         if (!HasEnded)
         {
@@ -197,24 +199,25 @@ internal sealed class MemberProcess
     }
 
     /// <summary>Hands a client's request to the member.</summary>
-    public void Submit(RequestAttempt attempt, MemberInput input)
+    public void SubmitRequest(RequestAttempt attempt, MemberInput input)
     {
-        _pendingAttempts[attempt.Number] = attempt;
-        Post(input);
+        _pendingAttempts[attempt.AttemptNumber] = attempt;
+        PostInput(input);
     }
 
     /// <summary>A client has its answer.</summary>
-    public void RemoveAttempt(RequestAttempt attempt) => _pendingAttempts.Remove(attempt.Number);
+    public void RemovePendingAttempt(RequestAttempt attempt) => _pendingAttempts.Remove(attempt.AttemptNumber);
 
     /// <summary>
     /// Lets something happen in this process after a span of the world's time; not at all when it has ended, later when
     /// it is paused.
     /// </summary>
-    public void Schedule(TimeSpan delay, Action action) => _world.Events.ScheduleAfter(delay, () => RunOrDefer(action));
+    public void ScheduleAction(TimeSpan delay, Action action) =>
+        _world.EventQueue.ScheduleAfter(delay, () => RunOrDeferWhilePaused(action));
 
     /// <summary>The same for what needs the disk, which may take no orders then.</summary>
     public void ScheduleDiskOperation(TimeSpan delay, Action action) =>
-        Schedule(delay, () => Host.RunWhenDiskResponds(() => RunOrDefer(action)));
+        ScheduleAction(delay, () => Host.RunWhenDiskResponds(() => RunOrDeferWhilePaused(action)));
 
     /// <summary>Does something to the disk. False when the process ended of it.</summary>
     public bool TryRunDiskOperation(Action action)
@@ -275,7 +278,7 @@ internal sealed class MemberProcess
         _deferredActions.Clear();
         foreach (var action in deferred)
         {
-            RunOrDefer(action);
+            RunOrDeferWhilePaused(action);
         }
     }
 
@@ -311,16 +314,16 @@ internal sealed class MemberProcess
     }
 
     /// <summary>Hands over leadership, as the first step of a graceful stop.</summary>
-    public void TransferLeadership() => Post(new TransferLeadershipInput());
+    public void TransferLeadership() => PostInput(new TransferLeadershipInput());
 
     private BootstrapMachine LoadBootstrapMachine()
     {
         IReadOnlyList<MemberId> members = _world.BackendFactory is null
-            ? _world.Members
-            : [.. _world.Members, BootstrapMachine.ExternalBackendId];
+            ? _world.MemberIds
+            : [.. _world.MemberIds, BootstrapMachine.ExternalBackendMemberId];
         var identity =
             AtomicFile.TryLoad(Host.Disk, IdentityFileName) is { } bytes
-                ? ClusterConfigurationCodec.TryRead(bytes)
+                ? ClusterConfigurationCodec.TryReadDirectoryIdentity(bytes)
                     ?? throw new InvariantViolationException(
                         "NoUnexpectedStop",
                         $"the identity of M{Id} cannot be read"
@@ -332,7 +335,7 @@ internal sealed class MemberProcess
                     new DirectoryIdentity(Id, _world.NewGuid(), Configuration: null)
                 )
             : _world.Profile.BootstrapsByClusterName && !Host.HasReplacementDisk
-                ? BootstrapMachine.CreateNamedIdentity("simulated", _world.Members, Id)
+                ? BootstrapMachine.CreateNamedClusterIdentity("simulated", _world.MemberIds, Id)
             : new DirectoryIdentity(Id, _world.NewGuid(), Configuration: null);
         return new BootstrapMachine(members, identity, bootstrap: !Host.HasReplacementDisk, _world.NewGuid());
     }
@@ -353,13 +356,13 @@ internal sealed class MemberProcess
         {
             _storage = MemberStorage.Open(
                 Host.Disk,
-                new StorageIdentity(Bootstrap.Identity.Configuration!.ClusterId, Id),
+                new StorageIdentity(BootstrapMachine.Identity.Configuration!.ClusterId, Id),
                 _world.Profile.CreateWalOptions(),
                 (uint)_random.NextUInt64(),
-                IncarnationRecord.GetBaseIncarnation(Bootstrap.Identity.Id)
+                IncarnationRecord.GetBaseIncarnation(BootstrapMachine.Identity.MemberIdWithGeneration)
             );
         }
-        catch (CorruptFileException exception) when (Host.IsDiskCorrupt && Bootstrap.TryRequestReplacement())
+        catch (CorruptFileException exception) when (Host.IsDiskCorrupt && BootstrapMachine.TryRequestReplacement())
         {
             _world.Counters.CorruptionsAtStartup++;
             _world.Trace.WriteLine($"M{Id} asks for a new directory: {exception.Summary}");
@@ -368,9 +371,9 @@ internal sealed class MemberProcess
 
     private void SaveStartupIdentity()
     {
-        var identity = Bootstrap.CreateIdentityForStart(_storage!.RecoveredState.IncarnationRecord);
+        var identity = BootstrapMachine.CreateIdentityForStart(_storage!.RecoveredState.IncarnationRecord);
         SaveIdentity(Host.Disk, identity);
-        Bootstrap.OnStorageOpened(identity);
+        BootstrapMachine.OnStorageOpened(identity);
     }
 
     private void StartMember(MemberStorage storage)
@@ -380,12 +383,12 @@ internal sealed class MemberProcess
         _logWorker.Start();
         _world.Observer.OnRecovered(this, storage.RecoveredState);
         Member = new Member(
-            _world.Profile.CreateMemberOptions(Bootstrap.Identity),
+            _world.Profile.CreateMemberOptions(BootstrapMachine.Identity),
             storage.RecoveredState,
             _random.NextUInt64(),
             CurrentStepTime
         );
-        Backend = _world.BackendFactory?.Invoke(this, storage.RecoveredState);
+        LogBackend = _world.BackendFactory?.Invoke(this, storage.RecoveredState);
         _world.Trace.WriteLine(
             $"M{Id} runs as boot {Member.Incarnation} in term {Member.Raft.Term}, log ..{Member.Raft.LastIndex}"
         );
@@ -397,7 +400,7 @@ internal sealed class MemberProcess
         if (!_isStepScheduled && Member is not null)
         {
             _isStepScheduled = true;
-            Schedule(_random.NextInRange(TimeSpan.FromMicroseconds(4), TimeSpan.FromMicroseconds(60)), Step);
+            ScheduleAction(_random.NextInRange(TimeSpan.FromMicroseconds(4), TimeSpan.FromMicroseconds(60)), Step);
         }
     }
 
@@ -433,8 +436,8 @@ internal sealed class MemberProcess
         _snapshotWorker!.EnqueueJobs(effects);
         if (effects.NewConfiguration is { } configuration)
         {
-            Schedule(_random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(5)), () =>
-                ApplyConfiguration(configuration)
+            ScheduleAction(_random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(5)), () =>
+                ApplyClusterConfiguration(configuration)
             );
         }
 
@@ -448,7 +451,7 @@ internal sealed class MemberProcess
         }
     }
 
-    private StepTime CurrentStepTime => new(Now, Math.Max(0, Host.Clock.GetWallClockMs(_world.Events.Now)));
+    private StepTime CurrentStepTime => new(Now, Math.Max(0, Host.Clock.GetWallClockMs(_world.EventQueue.Now)));
 
     /// <summary>A member that stops by itself is a broken promise.</summary>
     private MemberEffects RunCheckingInvariants(Func<MemberEffects> step)
@@ -476,18 +479,18 @@ internal sealed class MemberProcess
     /// <summary>As in production: written and sent before the turn ends.</summary>
     private void PersistAndSend(MemberEffects effects)
     {
-        if (Backend is not null)
+        if (LogBackend is not null)
         {
-            SendToBackend(Backend, effects);
+            SendToBackend(LogBackend, effects);
             return;
         }
 
         if (effects.RecordToPersist is { } record)
         {
-            _logWorker!.Write(record);
+            _logWorker!.EnqueueWrite(record);
         }
 
-        foreach (var (to, message) in effects.Messages.Where(message => message.To.Value != Id.Value)) // Nobody reaches an earlier life of itself.
+        foreach (var (to, message) in effects.MessagesToSend.Where(message => message.To.Value != Id.Value)) // Nobody reaches an earlier life of itself.
         {
             _world.Network[Id, to.WithoutGeneration].Send(this, to, message);
         }
@@ -497,14 +500,16 @@ internal sealed class MemberProcess
     {
         if (effects.RecordToPersist is { } record)
         {
-            Post(new PersistedInput(record.Batch.PersistId, Member!.FlushedRecord, HasFreeSpace: true));
+            PostInput(new PersistedInput(record.Batch.PersistId, Member!.FlushedRecordNumber, HasFreeSpace: true));
         }
 
         foreach (
-            var (_, message) in effects.Messages.Where(message => message.To == BootstrapMachine.ExternalBackendId)
+            var (_, message) in effects.MessagesToSend.Where(message =>
+                message.To == BootstrapMachine.ExternalBackendMemberId
+            )
         )
         {
-            backend.Send(message);
+            backend.SendToLeader(message);
         }
     }
 
@@ -516,7 +521,9 @@ internal sealed class MemberProcess
         if (next < _timerDueAt)
         {
             _timerDueAt = next;
-            _world.Events.ScheduleAt(Host.Clock.ToWorldTime(next), () => RunOrDefer(() => OnTimer(next)));
+            _world.EventQueue.ScheduleAt(Host.Clock.ToWorldTime(next), () =>
+                RunOrDeferWhilePaused(() => OnTimer(next))
+            );
         }
     }
 
@@ -538,7 +545,7 @@ internal sealed class MemberProcess
         }
     }
 
-    private void RunOrDefer(Action action)
+    private void RunOrDeferWhilePaused(Action action)
     {
         if (HasEnded)
         {

@@ -15,10 +15,10 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
     private static readonly TimeSpan MaxRedialDelay = TimeSpan.FromMilliseconds(500);
 
     private readonly SeededRandom _random = world.CreateRandom($"link {from} {to}");
-    private readonly ByteWriter _writer = new();
+    private readonly ByteWriter _frameWriter = new();
     private readonly List<Action> _bufferedDeliveries = [];
     private Connection? _connection;
-    private bool _buffersMessages;
+    private bool _buffersMessagesWhileCut;
 
     /// <summary>The member that dials and sends.</summary>
     public MemberId From { get; } = from;
@@ -37,7 +37,7 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
 
         public bool IsClosed { get; set; }
 
-        public Instant LastArrival { get; set; }
+        public Instant LastArrivalTime { get; set; }
     }
 
     /// <summary>
@@ -46,7 +46,7 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
     public void Cut(bool buffersMessages)
     {
         IsCut = true;
-        _buffersMessages = buffersMessages;
+        _buffersMessagesWhileCut = buffersMessages;
     }
 
     /// <summary>Lets everything through again.</summary>
@@ -55,7 +55,7 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
         IsCut = false;
         foreach (var delivery in _bufferedDeliveries)
         {
-            world.Events.ScheduleAfter(PickDelay(), delivery);
+            world.EventQueue.ScheduleAfter(PickDelay(), delivery);
         }
 
         _bufferedDeliveries.Clear();
@@ -67,22 +67,22 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
     /// <summary>
     /// Breaks the connection, as a firewall or a switch does: both ends notice, what was under way is lost.
     /// </summary>
-    public void Reset()
+    public void ResetConnection()
     {
         if (_connection is { } connection)
         {
-            Close(connection);
-            world.Events.ScheduleAfter(PickDelay(), () => Redial(connection.Dialer, InitialRedialDelay));
+            CloseConnection(connection);
+            world.EventQueue.ScheduleAfter(PickDelay(), () => Redial(connection.Dialer, InitialRedialDelay));
             NotifyDisconnected(connection);
         }
     }
 
     /// <summary>Breaks the connection when its two ends may not talk to each other any more.</summary>
-    public void ResetUnless(Func<MemberProcess, MemberProcess, bool> isAllowed)
+    public void ResetConnectionUnlessAllowed(Func<MemberProcess, MemberProcess, bool> isAllowed)
     {
         if (_connection is { } connection && !isAllowed(connection.Dialer, connection.Acceptor))
         {
-            Reset();
+            ResetConnection();
         }
     }
 
@@ -101,13 +101,13 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
             _connection = null; // What it sent before its end may still arrive.
             if (closesConnections && !IsCut)
             {
-                world.Events.ScheduleAfter(PickDelay(), () => NotifyDisconnected(connection));
+                world.EventQueue.ScheduleAfter(PickDelay(), () => NotifyDisconnected(connection));
             }
         }
         else if (closesConnections && network.CanCommunicate(From, To))
         {
-            Close(connection);
-            world.Events.ScheduleAfter(PickDelay(), () => Redial(connection.Dialer, InitialRedialDelay));
+            CloseConnection(connection);
+            world.EventQueue.ScheduleAfter(PickDelay(), () => Redial(connection.Dialer, InitialRedialDelay));
         }
     }
 
@@ -124,9 +124,9 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
             return;
         }
 
-        _writer.Clear();
-        FrameCodec.Write(_writer, message);
-        var frame = _writer.ToArray();
+        _frameWriter.Clear();
+        FrameCodec.Write(_frameWriter, message);
+        var frame = _frameWriter.ToArray();
         world.Counters.MessagesSent++;
         var profile = network.Profile;
         if (_random.NextBool(profile.LossChance))
@@ -149,9 +149,9 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
     {
         if (IsCut)
         {
-            world.Counters.MessagesLost += _buffersMessages ? 0 : 1;
+            world.Counters.MessagesLost += _buffersMessagesWhileCut ? 0 : 1;
             world.Observer.MessageSent?.Invoke(this, message, null);
-            if (_buffersMessages)
+            if (_buffersMessagesWhileCut)
             {
                 _bufferedDeliveries.Add(() => Deliver(connection, frame));
             }
@@ -159,16 +159,16 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
             return;
         }
 
-        var arrival = world.Events.Now + profile.PickDelay(_random);
-        if (profile.PreservesOrder && arrival < connection.LastArrival)
+        var arrival = world.EventQueue.Now + profile.PickDelay(_random);
+        if (profile.PreservesOrder && arrival < connection.LastArrivalTime)
         {
-            arrival = connection.LastArrival;
+            arrival = connection.LastArrivalTime;
         }
 
-        world.Counters.MessagesReordered += arrival < connection.LastArrival ? 1 : 0;
-        connection.LastArrival = arrival < connection.LastArrival ? connection.LastArrival : arrival;
+        world.Counters.MessagesReordered += arrival < connection.LastArrivalTime ? 1 : 0;
+        connection.LastArrivalTime = arrival < connection.LastArrivalTime ? connection.LastArrivalTime : arrival;
         world.Observer.MessageSent?.Invoke(this, message, arrival);
-        world.Events.ScheduleAt(arrival, () => Deliver(connection, frame));
+        world.EventQueue.ScheduleAt(arrival, () => Deliver(connection, frame));
     }
 
     private void Deliver(Connection connection, byte[] frame)
@@ -180,7 +180,7 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
 
         if (IsCut)
         {
-            if (_buffersMessages)
+            if (_buffersMessagesWhileCut)
             {
                 _bufferedDeliveries.Add(() => Deliver(connection, frame));
             }
@@ -199,12 +199,12 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
         }
 
         world.Trace.WriteLine($"M{To} <- M{From} {message}");
-        connection.Acceptor.Post(new PeerMessageInput(connection.Dialer.IdWithGeneration, message));
+        connection.Acceptor.PostInput(new PeerMessageInput(connection.Dialer.IdWithGeneration, message));
     }
 
     private void Dial(MemberProcess dialer, TimeSpan redialDelay)
     {
-        world.Events.ScheduleAfter(PickDelay() + PickDelay(), () =>
+        world.EventQueue.ScheduleAfter(PickDelay() + PickDelay(), () =>
         {
             if (dialer.HasEnded || _connection is { IsClosed: false })
             {
@@ -220,12 +220,12 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
                 _connection = new Connection(dialer, acceptor);
                 world.Trace.WriteLine($"M{From} is connected to M{To}");
                 ClusterObserver.OnConnected(dialer, acceptor);
-                dialer.Post(new PeerConnectedInput(acceptor.IdWithGeneration));
+                dialer.PostInput(new PeerConnectedInput(acceptor.IdWithGeneration));
                 return;
             }
 
             var nextDelay = redialDelay * 2 > MaxRedialDelay ? MaxRedialDelay : redialDelay * 2;
-            world.Events.ScheduleAfter(redialDelay, () => Redial(dialer, nextDelay));
+            world.EventQueue.ScheduleAfter(redialDelay, () => Redial(dialer, nextDelay));
         });
     }
 
@@ -250,15 +250,15 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
 
     private Handshake RoundTripThroughCodec(Handshake handshake)
     {
-        _writer.Clear();
-        HandshakeCodec.Write(_writer, handshake);
-        var received = new ReadOnlySequence<byte>(_writer.ToArray());
+        _frameWriter.Clear();
+        HandshakeCodec.Write(_frameWriter, handshake);
+        var received = new ReadOnlySequence<byte>(_frameWriter.ToArray());
         FrameCodec.TryRead(ref received, out var payload);
         return HandshakeCodec.Read(payload).Handshake
             ?? throw new InvariantViolationException("Codec", $"the greeting of {handshake.From} cannot be read");
     }
 
-    private void Close(Connection connection)
+    private void CloseConnection(Connection connection)
     {
         connection.IsClosed = true;
         _connection = null;
@@ -271,7 +271,7 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
     {
         if (!connection.Acceptor.HasEnded && _connection is null)
         {
-            connection.Acceptor.Post(new PeerDisconnectedInput(connection.Dialer.IdWithGeneration));
+            connection.Acceptor.PostInput(new PeerDisconnectedInput(connection.Dialer.IdWithGeneration));
         }
     }
 

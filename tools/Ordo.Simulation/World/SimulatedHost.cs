@@ -14,18 +14,18 @@ internal sealed class SimulatedHost
     private readonly SimulationWorld _world;
     private readonly SeededRandom _random;
     private MemoryDisk? _originalDisk;
-    private List<Action>? _waitingForDisk;
+    private List<Action>? _actionsWaitingForDisk;
 
     public SimulatedHost(SimulationWorld world, MemberId id)
     {
         _world = world;
         _random = world.CreateRandom($"host {id}");
-        Id = id;
+        MemberId = id;
         Clock = new MemberClock(new Instant(_random.NextInRange(0, 1_000_000_000_000)));
     }
 
     /// <summary>The member that lives here.</summary>
-    public MemberId Id { get; }
+    public MemberId MemberId { get; }
 
     /// <summary>The clocks of this computer.</summary>
     public MemberClock Clock { get; }
@@ -48,14 +48,14 @@ internal sealed class SimulatedHost
     /// <summary>Whether the disk takes no orders at the moment: what it is given waits until it does.</summary>
     public bool IsDiskHung
     {
-        get => _waitingForDisk is not null;
+        get => _actionsWaitingForDisk is not null;
         set
         {
-            var waiting = _waitingForDisk;
-            _waitingForDisk = value ? waiting ?? [] : null;
+            var waiting = _actionsWaitingForDisk;
+            _actionsWaitingForDisk = value ? waiting ?? [] : null;
             if (!value)
             {
-                waiting?.ForEach(action => _world.Events.ScheduleAfter(TimeSpan.Zero, action));
+                waiting?.ForEach(action => _world.EventQueue.ScheduleAfter(TimeSpan.Zero, action));
             }
         }
     }
@@ -64,7 +64,7 @@ internal sealed class SimulatedHost
     /// What a disk that lies will have after the next loss of power, and how far that goes: it says that it flushes,
     /// and does not.
     /// </summary>
-    public (MemoryDisk Disk, IncarnationRecord Newest)? LyingDiskDurableState { get; set; }
+    public (MemoryDisk Disk, IncarnationRecord Newest)? DurableStateWhileFlushesIgnored { get; set; }
 
     /// <summary>Whether an error of the disk was asked for, so that a member may stop because of one.</summary>
     public bool IsDiskErrorInjected { get; set; }
@@ -87,7 +87,7 @@ internal sealed class SimulatedHost
     public bool HasReplacementDisk { get; private set; }
 
     /// <summary>Whether that one is an older copy.</summary>
-    public bool IsRolledBack { get; private set; }
+    public bool IsDirectoryRolledBack { get; private set; }
 
     /// <summary>Whether bits of the directory were turned over, so that the member may find it damaged.</summary>
     public bool IsDiskCorrupt { get; set; }
@@ -95,18 +95,18 @@ internal sealed class SimulatedHost
     /// <summary>Does something that needs the disk, as soon as that takes orders.</summary>
     public void RunWhenDiskResponds(Action action)
     {
-        if (_waitingForDisk is null)
+        if (_actionsWaitingForDisk is null)
         {
             action();
         }
         else
         {
-            _waitingForDisk.Add(action);
+            _actionsWaitingForDisk.Add(action);
         }
     }
 
     /// <summary>Starts the member's process, unless one is there.</summary>
-    public void Start()
+    public void StartProcess()
     {
         if (Process is null)
         {
@@ -117,23 +117,23 @@ internal sealed class SimulatedHost
     }
 
     /// <summary>Starts the member's process after a while.</summary>
-    public void StartAfter(TimeSpan delay) => _world.Events.ScheduleAfter(delay, Start);
+    public void StartProcessAfter(TimeSpan delay) => _world.EventQueue.ScheduleAfter(delay, StartProcess);
 
     /// <summary>Another program is installed here: one of before, or the one that replaces it.</summary>
-    public void InstallVersion(int featureLevel)
+    public void InstallVersionWithFeatureLevel(int featureLevel)
     {
-        _world.Trace.WriteLine($"M{Id} gets a program of feature level {featureLevel}");
-        _world.Checkers.FeatureLevels.SetSupportedLevel(Id, featureLevel);
+        _world.Trace.WriteLine($"M{MemberId} gets a program of feature level {featureLevel}");
+        _world.Checkers.FeatureLevelChecker.SetSupportedLevel(MemberId, featureLevel);
         SupportedFeatureLevel = featureLevel;
         if (Process is not null)
         {
-            Kill();
-            StartAfter(_random.NextInRange(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(800)));
+            KillProcess();
+            StartProcessAfter(_random.NextInRange(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(800)));
         }
     }
 
     /// <summary>The process is killed; what it gave to the system stays.</summary>
-    public void Kill()
+    public void KillProcess()
     {
         TerminateProcess(closesConnections: true);
         Disk.SimulateProcessKill();
@@ -152,18 +152,18 @@ internal sealed class SimulatedHost
     /// <summary>The process ends by itself, as after a failed flush; it is started again after a while.</summary>
     public void HandleProcessExit(string reason)
     {
-        _world.Trace.WriteLine($"M{Id} stops: {reason}");
-        Kill();
-        StartAfter(_random.NextInRange(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(800)));
+        _world.Trace.WriteLine($"M{MemberId} stops: {reason}");
+        KillProcess();
+        StartProcessAfter(_random.NextInRange(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(800)));
     }
 
     /// <summary>The power goes in the middle of work on the disk, and comes back after a while.</summary>
     public void HandlePowerFailure()
     {
-        _world.Trace.WriteLine($"M{Id} loses power in the middle of a change of its disk");
+        _world.Trace.WriteLine($"M{MemberId} loses power in the middle of a change of its disk");
         OnPowerFailed?.Invoke();
         LosePower();
-        StartAfter(_random.NextInRange(TimeSpan.FromMilliseconds(2), TimeSpan.FromMilliseconds(1500)));
+        StartProcessAfter(_random.NextInRange(TimeSpan.FromMilliseconds(2), TimeSpan.FromMilliseconds(1500)));
     }
 
     /// <summary>
@@ -172,17 +172,17 @@ internal sealed class SimulatedHost
     /// </summary>
     public void HandleRollbackDetected()
     {
-        if (!IsRolledBack)
+        if (!IsDirectoryRolledBack)
         {
             throw new InvariantViolationException(
                 "RollbackDetection",
-                $"M{Id} takes its own newest directory for an older copy"
+                $"M{MemberId} takes its own newest directory for an older copy"
             );
         }
 
-        _world.Trace.WriteLine($"M{Id} knows that its directory is an old copy");
+        _world.Trace.WriteLine($"M{MemberId} knows that its directory is an old copy");
         _world.Counters.RollbacksDetected++;
-        Kill();
+        KillProcess();
     }
 
     /// <summary>
@@ -191,8 +191,8 @@ internal sealed class SimulatedHost
     /// </summary>
     public void HandleMemberRemoved()
     {
-        _world.Trace.WriteLine($"M{Id} was removed");
-        Kill();
+        _world.Trace.WriteLine($"M{MemberId} was removed");
+        KillProcess();
     }
 
     /// <summary>
@@ -201,51 +201,52 @@ internal sealed class SimulatedHost
     /// </summary>
     public void HandleMemberReplaced()
     {
-        _world.Trace.WriteLine($"M{Id} begins anew");
+        _world.Trace.WriteLine($"M{MemberId} begins anew");
         ReplaceDisk();
-        StartAfter(_random.NextInRange(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(50)));
+        StartProcessAfter(_random.NextInRange(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(50)));
     }
 
     /// <summary>
     /// Somebody mounts another directory in the place of the member's: an older copy of it, or an empty one.
     /// </summary>
-    public void SwapDirectory(MemoryDisk? rolledBackCopy)
+    public void SwapDataDirectory(MemoryDisk? rolledBackCopy)
     {
-        Kill();
+        KillProcess();
         _originalDisk = Disk;
         Disk = rolledBackCopy ?? new MemoryDisk();
-        IsRolledBack = rolledBackCopy is not null || (_world.Profile.BootstrapsByClusterName && !HasReplacementDisk); // There an empty one is known by what it lacks.
+        IsDirectoryRolledBack =
+            rolledBackCopy is not null || (_world.Profile.BootstrapsByClusterName && !HasReplacementDisk); // There an empty one is known by what it lacks.
     }
 
     /// <summary>The member's disk is gone for good, and a new one is in its place.</summary>
     public void ReplaceDisk()
     {
-        Kill();
+        KillProcess();
         Disk = new MemoryDisk();
         _originalDisk = null;
-        (HasReplacementDisk, IsRolledBack, IsDiskCorrupt) = (true, false, false);
+        (HasReplacementDisk, IsDirectoryRolledBack, IsDiskCorrupt) = (true, false, false);
     }
 
     /// <summary>The member's own directory comes back.</summary>
     public void RestoreOriginalDirectory()
     {
-        Kill();
+        KillProcess();
         Disk = _originalDisk ?? Disk;
         _originalDisk = null;
-        IsRolledBack = false;
+        IsDirectoryRolledBack = false;
     }
 
     /// <summary>No fault is on this host any more, and the member runs.</summary>
     public void ClearFaults()
     {
-        Clock.SetDrift(_world.Events.Now, 0);
+        Clock.SetDrift(_world.EventQueue.Now, 0);
         DiskLatencyFactor = 1;
         IsDiskHung = false;
         Disk.CapacityBytes = long.MaxValue;
         Process?.Resume();
         if (IsDiskErrorInjected)
         {
-            Kill(); // The error that waits for its moment goes with the process.
+            KillProcess(); // The error that waits for its moment goes with the process.
         }
 
         if (HasSwappedDirectory)
@@ -253,7 +254,7 @@ internal sealed class SimulatedHost
             RestoreOriginalDirectory();
         }
 
-        Start();
+        StartProcess();
     }
 
     private void TerminateProcess(bool closesConnections)

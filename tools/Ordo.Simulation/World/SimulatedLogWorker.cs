@@ -15,7 +15,7 @@ internal sealed class SimulatedLogWorker
     private readonly SeededRandom _random;
     private readonly LogWorker _worker;
     private bool _isBusy = true;
-    private bool _wasBlocked;
+    private bool _wasBlockedOnFullDisk;
     private bool _hadFreeSpace = true;
     private long _lastWaitId;
 
@@ -26,17 +26,17 @@ internal sealed class SimulatedLogWorker
         _storage = storage;
         FlushedMetadata = storage.RecoveredState.Metadata;
         _random = world.CreateRandom($"log {process.Id} {world.Counters.ProcessStarts}");
-        _worker = new LogWorker(storage, process.Post);
+        _worker = new LogWorker(storage, process.PostInput);
     }
 
     /// <summary>The notes that are on the disk.</summary>
     public MemberMetadata FlushedMetadata { get; private set; }
 
     /// <summary>Gives a record to be written and flushed.</summary>
-    public void Write(LogRecord record) => Enqueue(new LogJob(record, default));
+    public void EnqueueWrite(LogRecord record) => Enqueue(new LogJob(record, default));
 
     /// <summary>Gives the segments up to a snapshot free.</summary>
-    public void ReleaseUpTo(LogIndex snapshotIndex) => Enqueue(new LogJob(Record: null, snapshotIndex));
+    public void ReleaseSegmentsUpTo(LogIndex snapshotIndex) => Enqueue(new LogJob(Record: null, snapshotIndex));
 
     /// <summary>Starts to work.</summary>
     public void Start() => Step();
@@ -106,7 +106,7 @@ internal sealed class SimulatedLogWorker
         var waitId = ++_lastWaitId;
         if (_worker.WaitTime != Timeout.InfiniteTimeSpan)
         {
-            _process.Schedule(_worker.WaitTime, () =>
+            _process.ScheduleAction(_worker.WaitTime, () =>
             {
                 if (!_isBusy && waitId == _lastWaitId)
                 {
@@ -118,9 +118,9 @@ internal sealed class SimulatedLogWorker
 
     private void UpdateCounters()
     {
-        _world.Counters.WritesBlockedOnFullDisk += _worker.IsBlocked && !_wasBlocked ? 1 : 0;
+        _world.Counters.WritesBlockedOnFullDisk += _worker.IsWaitingForDiskSpace && !_wasBlockedOnFullDisk ? 1 : 0;
         _world.Counters.DiskFullEvents += _hadFreeSpace && !_storage.HasFreeSpace ? 1 : 0;
-        (_wasBlocked, _hadFreeSpace) = (_worker.IsBlocked, _storage.HasFreeSpace);
+        (_wasBlockedOnFullDisk, _hadFreeSpace) = (_worker.IsWaitingForDiskSpace, _storage.HasFreeSpace);
     }
 
     private TimeSpan PickFlushLatency() =>

@@ -10,7 +10,7 @@ internal sealed class SimulatedNetwork
 
     public SimulatedNetwork(SimulationWorld world, IReadOnlyList<MemberId> members)
     {
-        Profile = world.Profile.Network;
+        Profile = world.Profile.NetworkProfile;
         foreach (var from in members)
         {
             foreach (var to in members.Where(to => to != from))
@@ -44,7 +44,7 @@ internal sealed class SimulatedNetwork
 
         foreach (var link in GetLinksTo(process.Id))
         {
-            link.Reset();
+            link.ResetConnection();
         }
     }
 
@@ -53,7 +53,7 @@ internal sealed class SimulatedNetwork
     {
         foreach (var link in _links.Values.Where(link => link.From == process.Id || link.To == process.Id))
         {
-            link.ResetUnless(
+            link.ResetConnectionUnlessAllowed(
                 (dialer, acceptor) =>
                     configuration.Members.Any(entry =>
                         entry.Id == (dialer == process ? acceptor : dialer).IdWithGeneration
@@ -78,7 +78,7 @@ internal sealed class SimulatedNetwork
     public bool CanCommunicate(MemberId a, MemberId b) => !this[a, b].IsCut && !this[b, a].IsCut;
 
     /// <summary>No cuts any more; what was held back arrives.</summary>
-    public void Heal()
+    public void HealAllLinks()
     {
         foreach (var link in _links.Values)
         {

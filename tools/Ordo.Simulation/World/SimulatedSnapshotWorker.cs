@@ -25,7 +25,7 @@ internal sealed class SimulatedSnapshotWorker
         _world = world;
         _process = process;
         _random = world.CreateRandom($"snapshots {process.Id} {world.Counters.ProcessStarts}");
-        _snapshotJobs = new SnapshotJobs(storage, logWorker.ReleaseUpTo, OnJobResult);
+        _snapshotJobs = new SnapshotJobs(storage, logWorker.ReleaseSegmentsUpTo, OnJobResult);
     }
 
     /// <summary>Starts what a turn asks for.</summary>
@@ -70,7 +70,7 @@ internal sealed class SimulatedSnapshotWorker
                 break;
             case SnapshotSavedInput saved:
                 counters.SnapshotsSaved++;
-                _process.Backend?.OnSnapshotSaved(saved.Index);
+                _process.LogBackend?.OnSnapshotSaved(saved.Index);
                 _world.Trace.WriteLine($"M{_process.Id} has a snapshot at {saved.Index}");
                 break;
             case CorruptionInput corruption when _process.Host.IsDiskCorrupt:
@@ -95,6 +95,6 @@ internal sealed class SimulatedSnapshotWorker
                 break;
         }
 
-        _process.Post(input);
+        _process.PostInput(input);
     }
 }

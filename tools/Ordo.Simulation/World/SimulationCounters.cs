@@ -45,7 +45,7 @@ internal sealed class SimulationCounters
     public long ReadsAfterLeaderFault;
 
     /// <summary>The client operations of all kinds.</summary>
-    public long Operations => Commands + LinearizableReads + LocalReads;
+    public long ClientOperations => Commands + LinearizableReads + LocalReads;
 
     /// <summary>Adds what another run counted.</summary>
     public void Add(SimulationCounters other)

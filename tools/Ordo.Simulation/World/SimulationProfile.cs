@@ -60,7 +60,7 @@ internal sealed record SimulationProfile
     public required bool FastElectionOnDisconnect { get; init; }
 
     /// <summary>The network without faults.</summary>
-    public required NetworkProfile Network { get; init; }
+    public required NetworkProfile NetworkProfile { get; init; }
 
     /// <summary>How long a flush takes, without faults.</summary>
     public required (TimeSpan Min, TimeSpan Max) FlushLatency { get; init; }
@@ -89,10 +89,10 @@ internal sealed record SimulationProfile
     public required long TopicQuotaBytes { get; init; }
 
     /// <summary>Whether clients also send random commands of every kind, and their backups are restored.</summary>
-    public bool HasRandomClients { get; init; }
+    public bool HasRandomCommandClients { get; init; }
 
     /// <summary>What faults are drawn from.</summary>
-    public required FaultTheme Theme { get; init; }
+    public required FaultTheme FaultTheme { get; init; }
 
     /// <summary>
     /// Over links slower than this, a log is not searched entry by entry for the place where it agrees: it takes
@@ -119,7 +119,7 @@ internal sealed record SimulationProfile
                         _ => 5,
                     }
                 ),
-            Theme = theme,
+            FaultTheme = theme,
             BootstrapsByHandshake = random.NextBool(0.2),
             BootstrapsByClusterName = bootstrapsByClusterName,
             SegmentBytes = segmentBytes,
@@ -142,7 +142,7 @@ internal sealed record SimulationProfile
                 || bootstrapsByClusterName
                 || random.NextBool(0.7), // Without hints, the way back goes one by one.
             FastElectionOnDisconnect = random.NextBool(0.85),
-            Network = network,
+            NetworkProfile = network,
             FlushLatency = fastFlush
                 ? (TimeSpan.FromMicroseconds(60), TimeSpan.FromMicroseconds(400))
                 : (TimeSpan.FromMicroseconds(500), TimeSpan.FromMilliseconds(15)),
@@ -153,7 +153,7 @@ internal sealed record SimulationProfile
             HasTopics = random.NextBool(0.5),
             HasRollingUpgrade = random.NextBool(0.3),
             TopicQuotaBytes = random.NextBool(0.5) ? random.NextInRange(1_500, 8_000) : 1_000_000,
-            HasRandomClients = random.NextBool(0.4),
+            HasRandomCommandClients = random.NextBool(0.4),
         };
     }
 
@@ -166,11 +166,11 @@ internal sealed record SimulationProfile
             ScaleSnapshotInterval = false,
             SnapshotCatchUpEntries = SnapshotCatchUpEntries,
             MaxPendingCommands = MaxPendingCommands,
-            Capacity = Quotas.Default with { TopicBytes = TopicQuotaBytes },
-            MaxForwardBytes = Math.Max(MaxAppendBytes, MaxCommandBytes),
+            QuotaCapacity = Quotas.Default with { MaxTopicBytes = TopicQuotaBytes },
+            MaxForwardedBatchBytes = Math.Max(MaxAppendBytes, MaxCommandBytes),
             Raft = new RaftOptions
             {
-                Self = identity.Id,
+                Self = identity.MemberIdWithGeneration,
                 Voters = identity.Configuration!.Membership.Voters,
                 ElectionTimeoutMin = ElectionTimeout,
                 ElectionTimeoutMax = 2 * ElectionTimeout,
@@ -181,7 +181,7 @@ internal sealed record SimulationProfile
                 FastElectionStagger = FastElectionOnDisconnect ? TimeSpan.FromMilliseconds(30) : TimeSpan.Zero,
                 MaxAppendBytes = MaxAppendBytes,
                 MaxInflightAppends = MaxAppendBytes == 1 ? 256 : 16,
-                MaxPersistBytes = SegmentBytes / 4,
+                MaxPersistBatchBytes = SegmentBytes / 4,
                 SnapshotChunkBytes = Math.Max(256, SegmentBytes / 8),
                 MaxAppliedEntriesPerStep = MaxAppliedEntriesPerStep,
                 SnapshotRetryDelay = 2 * ElectionTimeout,

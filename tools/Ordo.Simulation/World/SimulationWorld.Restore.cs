@@ -11,15 +11,15 @@ internal sealed record RestoredClusterState(ClusterConfiguration Configuration, 
 // The generated workload, and the clusters that are restored from its backups.
 internal sealed partial class SimulationWorld
 {
-    private const int RandomClientCount = 2;
+    private const int RandomCommandClientCount = 2;
     private const int MaxRestores = 2;
 
-    private static readonly Instant RestoredFaultsEndAt = new(10_000_000);
+    private static readonly Instant RestoredClusterFaultsEndAt = new(10_000_000);
 
     /// <summary>
     /// Faults that leave every directory in place. At first, a restored cluster has its data in only one.
     /// </summary>
-    private static readonly FaultTheme RestoredFaultTheme = new(
+    private static readonly FaultTheme RestoredClusterFaultTheme = new(
         "restored",
         "leader killed",
         "member power loss",
@@ -30,7 +30,7 @@ internal sealed partial class SimulationWorld
         "partition"
     )
     {
-        IncludesOtherKinds = false,
+        IncludesOtherFaultKinds = false,
     };
 
     /// <summary>The backups that clients have taken.</summary>
@@ -41,10 +41,10 @@ internal sealed partial class SimulationWorld
     /// </summary>
     public Action<CommandExecution>? CommandApplied { get; set; }
 
-    private void StartRandomClients(CommandGenerator generator, NumberUniquenessChecker uniquenessChecker)
+    private void StartRandomCommandClients(CommandGenerator generator, NumberUniquenessChecker uniquenessChecker)
     {
         Checkers.EnableGeneratedCommandChecks(uniquenessChecker, CreateRandom("snapshot checker"), CommandApplied);
-        for (var number = 201; number < 201 + RandomClientCount; number++)
+        for (var number = 201; number < 201 + RandomCommandClientCount; number++)
         {
             _clients.Add(new RandomCommandClient(this, number, generator));
             _clients[^1].Start();
@@ -54,7 +54,7 @@ internal sealed partial class SimulationWorld
     /// <summary>
     /// Loses the whole cluster and restores a backup, and then does the same to the restored cluster.
     /// </summary>
-    private void RunRestores(CommandGenerator generator, NumberUniquenessChecker uniquenessChecker)
+    private void RunBackupRestoreCycles(CommandGenerator generator, NumberUniquenessChecker uniquenessChecker)
     {
         var random = CreateRandom("restores");
         var lostWorld = this;
@@ -64,14 +64,14 @@ internal sealed partial class SimulationWorld
                 lostWorld.Backups.Count > 0 && random.NextBool(0.8)
                     ? lostWorld.Backups[random.Next(lostWorld.Backups.Count)]
                     : new InMemoryBackup(lostWorld.Hosts[0].RunningProcess!.Member!.State);
-            var state = backup.Load();
+            var state = backup.LoadState();
             Trace.WriteLine($"RESTORE {restore} from the backup at position {state.Position}");
             uniquenessChecker.OnRestore(state);
-            var others = Members.Skip(1).Select(member => member.Value);
+            var others = MemberIds.Skip(1).Select(member => member.Value);
             var now = DateTimeOffset.FromUnixTimeMilliseconds(state.TimeMs);
             var configuration = ClusterRestore.InitializeState(
                 state,
-                Members[0],
+                MemberIds[0],
                 others,
                 isSecure: false,
                 [],
@@ -80,7 +80,7 @@ internal sealed partial class SimulationWorld
             );
             var profile = Profile with
             {
-                Theme = RestoredFaultTheme,
+                FaultTheme = RestoredClusterFaultTheme,
                 BootstrapsByHandshake = false,
                 BootstrapsByClusterName = false,
             };
@@ -90,14 +90,14 @@ internal sealed partial class SimulationWorld
                 CommandApplied = CommandApplied,
             };
             if (
-                InvariantViolationException.Capture(() =>
+                InvariantViolationException.RunAndCatch(() =>
                     restored.RunRestoredCluster(initialState, generator, uniquenessChecker)
                 ) is
                 { } violation
             )
             {
                 throw new InvariantViolationException(
-                    violation.Checker,
+                    violation.CheckerName,
                     $"after restore {restore}: {violation.Description}",
                     violation
                 );
@@ -117,11 +117,11 @@ internal sealed partial class SimulationWorld
     )
     {
         var firstHost = Hosts[0];
-        var identity = ClusterRestore.WriteStorage(
+        var identity = ClusterRestore.WriteDataDirectory(
             firstHost.Disk,
-            firstHost.Id,
+            firstHost.MemberId,
             initialState.Configuration,
-            initialState.State.Load(),
+            initialState.State.LoadState(),
             Profile.CreateWalOptions(),
             (uint)_random.NextUInt64()
         );
@@ -133,15 +133,15 @@ internal sealed partial class SimulationWorld
                 host.ReplaceDisk();
             }
 
-            host.StartAfter(_random.NextInRange(TimeSpan.Zero, TimeSpan.FromSeconds(2)));
+            host.StartProcessAfter(_random.NextInRange(TimeSpan.Zero, TimeSpan.FromSeconds(2)));
         }
 
-        StartRandomClients(generator, uniquenessChecker);
-        Faults.Schedule(FaultsStartAt, RestoredFaultsEndAt);
-        RunUntil(RestoredFaultsEndAt);
-        Faults.HealAll();
-        RunUntil(RestoredFaultsEndAt + TimeSpan.FromSeconds(10));
-        ClientsStopAt = Events.Now;
+        StartRandomCommandClients(generator, uniquenessChecker);
+        FaultScheduler.ScheduleFaults(FaultsStartAt, RestoredClusterFaultsEndAt);
+        RunUntil(RestoredClusterFaultsEndAt);
+        FaultScheduler.HealAll();
+        RunUntil(RestoredClusterFaultsEndAt + TimeSpan.FromSeconds(10));
+        ClientsStopAt = EventQueue.Now;
         WaitForConvergence();
     }
 }

@@ -12,13 +12,13 @@ namespace Ordo.Simulation;
 internal sealed partial class SimulationWorld
 {
     /// <summary>What every seed reaches before its clients stop.</summary>
-    public const int MinOperations = 2000;
+    public const int MinClientOperations = 2000;
 
     private static readonly Instant FaultsStartAt = new(1_500_000);
     private static readonly Instant FaultsEndAt = new(50_000_000);
     private static readonly Instant DiskHangStartsAt = new(52_000_000);
     private static readonly Instant LoadEndsAt = new(58_000_000);
-    private static readonly Instant EarliestEnd = new(60_000_000);
+    private static readonly Instant EarliestEndTime = new(60_000_000);
     private static readonly TimeSpan ConvergenceTimeout = TimeSpan.FromSeconds(40);
 
     private readonly ulong _seed;
@@ -47,14 +47,14 @@ internal sealed partial class SimulationWorld
         _seed = seed;
         _traceSink = trace;
         _random = CreateRandom("world");
-        Trace = new SimulationTrace(trace, Events);
+        Trace = new SimulationTrace(trace, EventQueue);
         Profile = profile;
-        Members = [.. Enumerable.Range(1, Profile.MemberCount).Select(number => new MemberId(number))];
-        Checkers = new InvariantCheckers(Members, usesLocalLog: backendFactory is null, restored);
+        MemberIds = [.. Enumerable.Range(1, Profile.MemberCount).Select(number => new MemberId(number))];
+        Checkers = new InvariantCheckers(MemberIds, usesLocalLog: backendFactory is null, restored);
         Observer = new ClusterObserver(this);
-        Network = new SimulatedNetwork(this, Members);
-        Hosts = [.. Members.Select(member => new SimulatedHost(this, member))];
-        Faults = new FaultScheduler(this);
+        Network = new SimulatedNetwork(this, MemberIds);
+        Hosts = [.. MemberIds.Select(member => new SimulatedHost(this, member))];
+        FaultScheduler = new FaultScheduler(this);
         MembershipFaults = new MembershipFaults(this);
         var firstIndex = _random.Next(Hosts.Count);
         HostsWithUnreliableClocks =
@@ -63,11 +63,11 @@ internal sealed partial class SimulationWorld
         ];
         foreach (var host in HostsWithUnreliableClocks.Where(_ => _random.NextBool(0.5)))
         {
-            host.Clock.WallOffsetMs = ClockFaults.PickWallClockOffset(_random, isSingleMember: false);
+            host.Clock.WallClockOffsetMs = ClockFaults.PickWallClockOffset(_random, isSingleMember: false);
         }
     }
 
-    public EventQueue Events { get; } = new();
+    public EventQueue EventQueue { get; } = new();
 
     public SimulationTrace Trace { get; }
 
@@ -75,7 +75,7 @@ internal sealed partial class SimulationWorld
 
     public SimulationProfile Profile { get; }
 
-    public IReadOnlyList<MemberId> Members { get; }
+    public IReadOnlyList<MemberId> MemberIds { get; }
 
     public IReadOnlyList<SimulatedHost> Hosts { get; }
 
@@ -87,7 +87,7 @@ internal sealed partial class SimulationWorld
     /// <summary>What orders in the place of the members; null when they do that themselves.</summary>
     public Func<MemberProcess, RecoveredState, ISimulatedLogBackend>? BackendFactory { get; }
 
-    public FaultScheduler Faults { get; }
+    public FaultScheduler FaultScheduler { get; }
 
     public MembershipFaults MembershipFaults { get; }
 
@@ -108,7 +108,7 @@ internal sealed partial class SimulationWorld
     public SeededRandom CreateRandom(string streamName) => CreateRandom(_seed, streamName);
 
     /// <summary>The way between a client and a member, one direction.</summary>
-    public TimeSpan PickClientDelay() =>
+    public TimeSpan PickClientNetworkDelay() =>
         _random.NextInRange(TimeSpan.FromMicroseconds(20), TimeSpan.FromMicroseconds(300));
 
     /// <summary>A number for the next attempt of a client.</summary>
@@ -136,21 +136,21 @@ internal sealed partial class SimulationWorld
         StartClients();
         var uniquenessChecker = new NumberUniquenessChecker();
         var generator = new CommandGenerator(CreateRandom("generated commands"), uniquenessChecker);
-        if (Profile.HasRandomClients)
+        if (Profile.HasRandomCommandClients)
         {
-            StartRandomClients(generator, uniquenessChecker);
+            StartRandomCommandClients(generator, uniquenessChecker);
         }
 
-        Faults.Schedule(FaultsStartAt, FaultsEndAt);
+        FaultScheduler.ScheduleFaults(FaultsStartAt, FaultsEndAt);
         if (BackendFactory is null && CreateRandom("members").NextBool(0.4))
         {
-            MembershipFaults.Schedule(FaultsStartAt, FaultsEndAt);
+            MembershipFaults.ScheduleFaults(FaultsStartAt, FaultsEndAt);
         }
 
         RunUntil(FaultsEndAt);
         Trace.WriteLine($"QUIET: all faults end");
-        Faults.HealAll();
-        Checkers.ClusterTime.SetFaultFreeFrom(Events.Now + TimeSpan.FromSeconds(2));
+        FaultScheduler.HealAll();
+        Checkers.ClusterTimeChecker.SetFaultsEndTime(EventQueue.Now + TimeSpan.FromSeconds(2));
         RunUntil(DiskHangStartsAt);
         if (WaitForReplacedMembers())
         {
@@ -158,17 +158,17 @@ internal sealed partial class SimulationWorld
         }
 
         RunUntilMinOperations();
-        ClientsStopAt = Events.Now;
+        ClientsStopAt = EventQueue.Now;
         WaitForConvergence();
-        RunUntil(EarliestEnd);
+        RunUntil(EarliestEndTime);
         _finalChecks.ForEach(check => check());
         CheckFinalTopics();
         CheckFinalRegisters();
         Checkers.ExactlyOnce.CheckFinalState();
-        Checkers.ClusterTime.CheckFinalState();
-        if (Profile.HasRandomClients)
+        Checkers.ClusterTimeChecker.CheckFinalState();
+        if (Profile.HasRandomCommandClients)
         {
-            RunRestores(generator, uniquenessChecker);
+            RunBackupRestoreCycles(generator, uniquenessChecker);
         }
     }
 
@@ -177,7 +177,7 @@ internal sealed partial class SimulationWorld
     {
         if (BackendFactory is null && !Profile.BootstrapsByHandshake && !Profile.BootstrapsByClusterName)
         {
-            foreach (var identity in BootstrapMachine.CreateClusterIdentities(NewGuid(), Members, NewGuid))
+            foreach (var identity in BootstrapMachine.CreateClusterIdentities(NewGuid(), MemberIds, NewGuid))
             {
                 MemberProcess.SaveIdentity(GetHost(identity.Member).Disk, identity);
             }
@@ -187,17 +187,17 @@ internal sealed partial class SimulationWorld
             var host in Profile.HasTopics && Profile.HasRollingUpgrade && !Profile.BootstrapsByClusterName ? Hosts : []
         )
         {
-            host.InstallVersion(FeatureLevel.Initial);
-            Events.ScheduleAfter(_random.NextInRange(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(15)), () =>
-                host.InstallVersion(FeatureLevel.MaxSupported)
+            host.InstallVersionWithFeatureLevel(FeatureLevel.Initial);
+            EventQueue.ScheduleAfter(_random.NextInRange(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(15)), () =>
+                host.InstallVersionWithFeatureLevel(FeatureLevel.MaxSupported)
             );
         }
 
         foreach (var host in Hosts)
         {
             var maxStartDelayMs =
-                Profile.BootstrapsByClusterName && host == Hosts[^1] && Members.Count > 1 ? 20_000 : 200;
-            host.StartAfter(_random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(maxStartDelayMs)));
+                Profile.BootstrapsByClusterName && host == Hosts[^1] && MemberIds.Count > 1 ? 20_000 : 200;
+            host.StartProcessAfter(_random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(maxStartDelayMs)));
         }
     }
 
@@ -220,16 +220,16 @@ internal sealed partial class SimulationWorld
         {
             var next = Profile.ClientCount + 1;
             _clients.AddRange([
-                new ConsumerClient(this, next, SimulatedClient.NewsTopic),
+                new ConsumerClient(this, next, SimulatedClient.TopicWithRetention),
                 new ConsumerClient(this, next + 1, SimulatedClient.ShortLivedTopic),
-                new ReplicaClient(this, next + 2),
-                new ReplicaClient(this, next + 3),
+                new TopicReplicaClient(this, next + 2),
+                new TopicReplicaClient(this, next + 3),
             ]);
         }
 
         if (CreateRandom("documents").NextBool(0.4))
         {
-            _clients.AddRange(Enumerable.Range(101, 3).Select(number => new DocumentClient(this, number)));
+            _clients.AddRange(Enumerable.Range(101, 3).Select(number => new DocumentNumberingClient(this, number)));
         }
 
         _clients.ForEach(client => client.Start());
@@ -238,7 +238,7 @@ internal sealed partial class SimulationWorld
     /// <summary>Lets everything happen that is due before an instant.</summary>
     public void RunUntil(Instant instant)
     {
-        while (Events.RunNext(instant)) { }
+        while (EventQueue.RunNext(instant)) { }
     }
 
     /// <summary>Waits until every replaced member has caught up and votes, while the clients continue.</summary>
@@ -250,14 +250,14 @@ internal sealed partial class SimulationWorld
     /// <returns>Whether all members vote.</returns>
     private bool WaitForReplacedMembers()
     {
-        var deadline = Events.Now + ConvergenceTimeout;
-        while (MembershipFaults.InProgress > 0 && Events.Now < deadline)
+        var deadline = EventQueue.Now + ConvergenceTimeout;
+        while (MembershipFaults.ActiveFaultCount > 0 && EventQueue.Now < deadline)
         {
-            RunUntil(Events.Now + TimeSpan.FromMilliseconds(100));
+            RunUntil(EventQueue.Now + TimeSpan.FromMilliseconds(100));
         }
 
-        var mayBeSlowerThanClients = Profile is { MaxAppendBytes: 1, Network.PreservesOrder: false };
-        if (MembershipFaults.InProgress > 0 && !mayBeSlowerThanClients)
+        var mayBeSlowerThanClients = Profile is { MaxAppendBytes: 1, NetworkProfile.PreservesOrder: false };
+        if (MembershipFaults.ActiveFaultCount > 0 && !mayBeSlowerThanClients)
         {
             throw new InvariantViolationException(
                 nameof(LivenessChecker),
@@ -265,7 +265,7 @@ internal sealed partial class SimulationWorld
             );
         }
 
-        return MembershipFaults.InProgress == 0;
+        return MembershipFaults.ActiveFaultCount == 0;
     }
 
     /// <summary>
@@ -274,8 +274,8 @@ internal sealed partial class SimulationWorld
     /// </summary>
     private void CheckProgressWithHungDisk()
     {
-        var until = Events.Now + (LoadEndsAt - DiskHangStartsAt);
-        if (Members.Count < 3)
+        var until = EventQueue.Now + (LoadEndsAt - DiskHangStartsAt);
+        if (MemberIds.Count < 3)
         {
             RunUntil(until);
             return;
@@ -286,37 +286,37 @@ internal sealed partial class SimulationWorld
         var heal = kind.Inject(context);
         if (!Hosts.Any(host => host.IsDiskHung))
         {
-            context.Leader?.RunningProcess!.TransferLeadership();
+            context.LeaderHost?.RunningProcess!.TransferLeadership();
         }
 
         RunUntil(until);
-        LivenessChecker.CheckProgressDuringFault(kind.Name, Events.Now - LastResponseAt, Profile.ElectionTimeout);
+        LivenessChecker.CheckProgressDuringFault(kind.Name, EventQueue.Now - LastResponseAt, Profile.ElectionTimeout);
         heal?.Invoke();
     }
 
     private void RunUntilMinOperations()
     {
-        var deadline = Events.Now + (10 * ConvergenceTimeout);
-        while (Counters.Operations < MinOperations)
+        var deadline = EventQueue.Now + (10 * ConvergenceTimeout);
+        while (Counters.ClientOperations < MinClientOperations)
         {
-            if (Events.Now >= deadline)
+            if (EventQueue.Now >= deadline)
             {
                 throw new InvariantViolationException(
                     nameof(LivenessChecker),
-                    $"long after the last fault only {Counters.Operations} requests have ended"
+                    $"long after the last fault only {Counters.ClientOperations} requests have ended"
                 );
             }
 
-            RunUntil(Events.Now + TimeSpan.FromSeconds(1));
+            RunUntil(EventQueue.Now + TimeSpan.FromSeconds(1));
         }
     }
 
     private void WaitForConvergence()
     {
-        var deadline = Events.Now + ConvergenceTimeout;
-        while (Events.Now < deadline && !Checkers.Liveness.HasConverged(CountUnfinishedWork(), GetAppliedIndexes()))
+        var deadline = EventQueue.Now + ConvergenceTimeout;
+        while (EventQueue.Now < deadline && !Checkers.Liveness.HasConverged(CountUnfinishedWork(), GetAppliedIndexes()))
         {
-            RunUntil(Events.Now + TimeSpan.FromMilliseconds(100));
+            RunUntil(EventQueue.Now + TimeSpan.FromMilliseconds(100));
         }
 
         Checkers.Liveness.CheckConverged(CountUnfinishedWork(), GetAppliedIndexes());
@@ -330,17 +330,17 @@ internal sealed partial class SimulationWorld
             foreach (
                 var topic in topics
                     .List(after: "", limit: 100)
-                    .Where(topic => !topic.Name.StartsWith(CommandGenerator.Prefix, StringComparison.Ordinal))
+                    .Where(topic => !topic.Name.StartsWith(CommandGenerator.NamePrefix, StringComparison.Ordinal))
             )
             {
                 var cursor = new TopicCursor(topic.Id, topic.FirstOffset);
-                while (topics.Read(topic.Name, cursor) is { } page)
+                while (topics.ReadPage(topic.Name, cursor) is { } page)
                 {
-                    Checkers.TopicReads.CheckPage(cursor, page);
+                    Checkers.TopicReadChecker.CheckPage(cursor, page);
                     cursor = page.NextCursor;
                 }
 
-                Checkers.TopicReads.CheckEndOfTopic(cursor);
+                Checkers.TopicReadChecker.CheckEndOfTopic(cursor);
             }
         }
     }
@@ -350,13 +350,13 @@ internal sealed partial class SimulationWorld
         foreach (
             var state in Hosts
                 .Select(host => host.RunningProcess!.Member!.State)
-                .Where(state => state.Registers.Describe(DocumentClient.RegisterName) is not null)
+                .Where(state => state.Registers.DescribeRegister(DocumentNumberingClient.RegisterName) is not null)
         )
         {
-            Checkers.RegisterNumbers.CheckFinalState(
+            Checkers.RegisterNumberChecker.CheckFinalState(
                 state
                     .Registers.ReadPage(
-                        DocumentClient.RegisterName,
+                        DocumentNumberingClient.RegisterName,
                         new RegisterQuery(),
                         default,
                         state.Position,
@@ -370,7 +370,7 @@ internal sealed partial class SimulationWorld
     private static SeededRandom CreateRandom(ulong seed, string streamName) =>
         new(Hash64.Compute(Encoding.UTF8.GetBytes(streamName), seed));
 
-    private int CountUnfinishedWork() => _clients.Count(client => !client.IsDone) + MembershipFaults.InProgress;
+    private int CountUnfinishedWork() => _clients.Count(client => !client.IsDone) + MembershipFaults.ActiveFaultCount;
 
     private List<Raft.LogIndex?> GetAppliedIndexes() =>
         [.. Hosts.Select(host => host.RunningProcess?.Member?.AppliedIndex)];

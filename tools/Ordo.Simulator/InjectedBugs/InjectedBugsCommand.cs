@@ -52,7 +52,7 @@ internal static partial class InjectedBugsCommand
             return false;
         }
 
-        var caught = tree.Build() is { } error
+        var caught = tree.BuildSimulator() is { } error
             ? ReportFailure(output, bug, $"NOT BUILT:\n{error}")
             : RunSeeds(tree, bug, output);
         tree.ApplyPatch(bug.PatchFile, reverse: true);
@@ -62,8 +62,8 @@ internal static partial class InjectedBugsCommand
     private static bool RunSeeds(TemporarySourceTree tree, InjectedBug bug, TextWriter output)
     {
         var stopwatch = Stopwatch.StartNew();
-        string[] theme = bug.Theme is null ? [] : ["--theme", bug.Theme];
-        tree.Run(
+        string[] theme = bug.FaultThemeName is null ? [] : ["--theme", bug.FaultThemeName];
+        tree.RunProgram(
             tree.SimulatorPath,
             ["simulate", "--seeds", $"{MaxSeeds}", "--seed", "1", "--stop-at-failure", .. theme],
             out var lines
@@ -77,7 +77,7 @@ internal static partial class InjectedBugsCommand
         var seed = ulong.Parse(match.Groups["seed"].Value);
         var line =
             $"{bug.Name, -40} {seed, 5} {stopwatch.Elapsed.TotalSeconds, 5:F1} s  {match.Value["FAILED ".Length..]}";
-        if (SimulationRun.Run(seed, bug.Theme).Violation is { } violation)
+        if (SimulationRun.Run(seed, bug.FaultThemeName).Violation is { } violation)
         {
             return ReportFailure(output, bug, $"seed {seed} fails without the bug too: {violation.Message}");
         }

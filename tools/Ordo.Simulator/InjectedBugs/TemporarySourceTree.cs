@@ -26,7 +26,7 @@ internal sealed class TemporarySourceTree : IDisposable
     {
         foreach (var name in CopiedPaths)
         {
-            Copy(Path.Combine(Repository.Root, name), Path.Combine(_root, name));
+            CopyRecursively(Path.Combine(Repository.Root, name), Path.Combine(_root, name));
         }
     }
 
@@ -36,12 +36,12 @@ internal sealed class TemporarySourceTree : IDisposable
 
     /// <summary>Applies a patch, or takes it back. False when it does not fit.</summary>
     public bool ApplyPatch(string patch, bool reverse = false) =>
-        Run("git", reverse ? ["apply", "-R", patch] : ["apply", patch], out _) == 0;
+        RunProgram("git", reverse ? ["apply", "-R", patch] : ["apply", patch], out _) == 0;
 
     /// <summary>Builds the simulator; what went wrong otherwise.</summary>
-    public string? Build()
+    public string? BuildSimulator()
     {
-        var exitCode = Run(
+        var exitCode = RunProgram(
             "dotnet",
             ["build", "tools/Ordo.Simulator", "-c", "Release", "-v", "q", "-nologo", "-p:RunAnalyzers=false"],
             out var output
@@ -50,7 +50,7 @@ internal sealed class TemporarySourceTree : IDisposable
     }
 
     /// <summary>Runs a program in the tree, and gives its exit code and what it wrote.</summary>
-    public int Run(string program, IEnumerable<string> arguments, out string output)
+    public int RunProgram(string program, IEnumerable<string> arguments, out string output)
     {
         var startInfo = new ProcessStartInfo(program, arguments)
         {
@@ -70,7 +70,7 @@ internal sealed class TemporarySourceTree : IDisposable
 
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
-    private static void Copy(string from, string to)
+    private static void CopyRecursively(string from, string to)
     {
         if (File.Exists(from))
         {
@@ -81,7 +81,7 @@ internal sealed class TemporarySourceTree : IDisposable
 
         foreach (var file in Directory.EnumerateFiles(from, "*", SearchOption.AllDirectories))
         {
-            Copy(file, Path.Combine(to, Path.GetRelativePath(from, file)));
+            CopyRecursively(file, Path.Combine(to, Path.GetRelativePath(from, file)));
         }
     }
 }

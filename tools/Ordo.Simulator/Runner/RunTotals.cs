@@ -33,8 +33,8 @@ internal sealed class RunTotals
 
     private readonly Lock _lock = new();
     private readonly SimulationCounters _counters = new();
-    private readonly Dictionary<string, long> _faults = [];
-    private readonly Dictionary<string, int> _violations = [];
+    private readonly Dictionary<string, long> _faultCounts = [];
+    private readonly Dictionary<string, int> _violationCounts = [];
     private readonly Stopwatch _stopwatch = Stopwatch.StartNew();
     private TimeSpan _simulatedTime;
     private TimeSpan _lastProgressAt;
@@ -43,7 +43,7 @@ internal sealed class RunTotals
     public int SeedCount { get; private set; }
 
     /// <summary>How many of them broke a promise.</summary>
-    public int FailedCount { get; private set; }
+    public int FailedSeedCount { get; private set; }
 
     /// <summary>How much time has passed in their worlds.</summary>
     public TimeSpan SimulatedTime
@@ -73,13 +73,13 @@ internal sealed class RunTotals
             _counters.Add(run.Counters);
             foreach (var (kind, count) in run.FaultCounts)
             {
-                _faults[kind] = _faults.GetValueOrDefault(kind) + count;
+                _faultCounts[kind] = _faultCounts.GetValueOrDefault(kind) + count;
             }
 
             if (run.Violation is { } violation)
             {
-                FailedCount++;
-                _violations[violation.Checker] = _violations.GetValueOrDefault(violation.Checker) + 1;
+                FailedSeedCount++;
+                _violationCounts[violation.CheckerName] = _violationCounts.GetValueOrDefault(violation.CheckerName) + 1;
             }
         }
     }
@@ -93,7 +93,7 @@ internal sealed class RunTotals
             ? []
             :
             [
-                .. FaultKind.All.Select(kind => kind.Name).Where(name => !_faults.ContainsKey(name)),
+                .. FaultKind.All.Select(kind => kind.Name).Where(name => !_faultCounts.ContainsKey(name)),
                 .. _counters
                     .GetAll()
                     .Where(counter => counter.Count == 0 && RequiredCounters.Contains(counter.Name))
@@ -113,7 +113,7 @@ internal sealed class RunTotals
 
     /// <summary>One line for people who wait.</summary>
     public string FormatProgress() =>
-        $"{SeedCount} seeds, {FailedCount} failed, {SimulatedTime.TotalHours:F2} simulated hours, {SpeedupOverRealTime:F0} × real time";
+        $"{SeedCount} seeds, {FailedSeedCount} failed, {SimulatedTime.TotalHours:F2} simulated hours, {SpeedupOverRealTime:F0} × real time";
 
     /// <summary>Everything, as lines.</summary>
     public IEnumerable<string> FormatReport()
@@ -121,7 +121,7 @@ internal sealed class RunTotals
         yield return "faults";
         foreach (var kind in FaultKind.All)
         {
-            yield return $"  {kind.Name, -30} {_faults.GetValueOrDefault(kind.Name), 12}";
+            yield return $"  {kind.Name, -30} {_faultCounts.GetValueOrDefault(kind.Name), 12}";
         }
 
         yield return "events";
@@ -130,12 +130,12 @@ internal sealed class RunTotals
             yield return $"  {name, -30} {count, 12}";
         }
 
-        foreach (var (checker, count) in _violations)
+        foreach (var (checker, count) in _violationCounts)
         {
             yield return $"FAILED {checker} {count}";
         }
 
-        yield return $"{SeedCount} seeds, {FailedCount} failed, {_counters.Operations} operations, {_faults.Values.Sum()} faults, "
+        yield return $"{SeedCount} seeds, {FailedSeedCount} failed, {_counters.ClientOperations} operations, {_faultCounts.Values.Sum()} faults, "
             + $"{SimulatedTime.TotalHours:F2} simulated hours in {Elapsed.TotalSeconds:F1} s: {SpeedupOverRealTime:F0} × real time";
     }
 }

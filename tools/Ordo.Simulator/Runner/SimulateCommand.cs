@@ -53,20 +53,24 @@ internal static class SimulateCommand
             output.WriteLine(line);
         }
 
-        foreach (var kind in options.Theme is null ? totals.GetMissingCoverage() : [])
+        foreach (var kind in options.FaultThemeName is null ? totals.GetMissingCoverage() : [])
         {
             output.WriteLine($"FAILED the fault '{kind}' never happened");
         }
 
-        return totals.FailedCount > 0 || (options.Theme is null && totals.GetMissingCoverage().Count > 0) ? 1 : 0;
+        return totals.FailedSeedCount > 0 || (options.FaultThemeName is null && totals.GetMissingCoverage().Count > 0)
+            ? 1
+            : 0;
     }
 
     private static SimulationRun RunSeed(SimulateOptions options, ulong seed, TextWriter output)
     {
-        var run = options.WritesTrace ? RunWithTrace(options, seed, output) : SimulationRun.Run(seed, options.Theme);
+        var run = options.WritesTrace
+            ? RunWithTrace(options, seed, output)
+            : SimulationRun.Run(seed, options.FaultThemeName);
         if (run.Violation is not null && !options.WritesTrace && !options.StopsAtFailure)
         {
-            Replay(options, run, output);
+            ReplayFailedSeed(options, run, output);
         }
         else if (run.Violation is not null)
         {
@@ -76,9 +80,9 @@ internal static class SimulateCommand
         return run;
     }
 
-    private static void Replay(SimulateOptions options, SimulationRun failed, TextWriter output)
+    private static void ReplayFailedSeed(SimulateOptions options, SimulationRun failed, TextWriter output)
     {
-        var theme = options.Theme is null ? "" : $" --theme '{options.Theme}'";
+        var theme = options.FaultThemeName is null ? "" : $" --theme '{options.FaultThemeName}'";
         var lines = new StringWriter();
         lines.WriteLine($"FAILED {failed.FailureMessage}");
         lines.WriteLine($"  replay: ./test simulate --seed {failed.Seed}{theme}");
@@ -97,7 +101,7 @@ internal static class SimulateCommand
     {
         var file = Path.Combine(Repository.CreateArtifactsDirectory("simulator"), $"seed-{seed}.txt");
         using var trace = new StreamWriter(file);
-        var run = SimulationRun.Run(seed, options.Theme, trace);
+        var run = SimulationRun.Run(seed, options.FaultThemeName, trace);
         TextWriter.Synchronized(output).WriteLine($"  trace: {file}");
         return run;
     }

@@ -18,7 +18,7 @@ internal sealed record SimulateOptions
     public ulong FirstSeed { get; init; }
 
     /// <summary>The theme of all faults, if not each seed draws its own.</summary>
-    public string? Theme { get; init; }
+    public string? FaultThemeName { get; init; }
 
     /// <summary>Whether every seed writes its trace.</summary>
     public bool WritesTrace { get; init; }
@@ -47,8 +47,8 @@ internal sealed record SimulateOptions
                 case "--hours" when double.TryParse(value, out var hours) && hours is > 0 and < 1_000_000:
                     (options, i) = (options with { MaxSimulatedTime = TimeSpan.FromHours(hours) }, i + 1);
                     break;
-                case "--theme" when FaultTheme.Names.Contains(value):
-                    (options, i) = (options with { Theme = value }, i + 1);
+                case "--theme" when FaultTheme.AllThemeNames.Contains(value):
+                    (options, i) = (options with { FaultThemeName = value }, i + 1);
                     break;
                 case "--trace":
                     options = options with { WritesTrace = true };
@@ -59,7 +59,7 @@ internal sealed record SimulateOptions
                 default:
                     error =
                         $"simulate: cannot take '{args[i]} {value}'. Expected --seeds N, --seed S, --hours H, --trace, --stop-at-failure, "
-                        + $"or --theme with one of: {string.Join(", ", FaultTheme.Names)}.";
+                        + $"or --theme with one of: {string.Join(", ", FaultTheme.AllThemeNames)}.";
                     return null;
             }
         }

@@ -15,23 +15,23 @@ internal sealed record CollectionShape
 {
     public required Type ItemType { get; init; }
 
-    /// <summary>The types of the values that <see cref="Create"/> needs: comparers, or an array's lengths.</summary>
-    public Type[] ArgumentTypes { get; init; } = [];
+    /// <summary>The types of the values that <see cref="CreateEmptyCollection"/> needs: comparers, or an array's lengths.</summary>
+    public Type[] ConstructorArgumentTypes { get; init; } = [];
 
-    /// <summary>Gets the values for <see cref="Create"/>. A default comparer is null.</summary>
-    public Func<object, object?[]> GetArguments { get; init; } = _ => [];
+    /// <summary>Gets the values for <see cref="CreateEmptyCollection"/>. A default comparer is null.</summary>
+    public Func<object, object?[]> GetConstructorArguments { get; init; } = _ => [];
 
-    /// <summary>Gets the items in the order in which <see cref="Fill"/> expects them.</summary>
+    /// <summary>Gets the items in the order in which <see cref="AddItems"/> expects them.</summary>
     public Func<object, IEnumerable> GetItems { get; init; } = collection => (IEnumerable)collection;
 
-    /// <summary>Whether the values for <see cref="Create"/> agree with a number of items.</summary>
-    public Func<object?[], int, bool> MatchesItemCount { get; init; } = (_, _) => true;
+    /// <summary>Whether the values for <see cref="CreateEmptyCollection"/> agree with a number of items.</summary>
+    public Func<object?[], int, bool> ArgumentsMatchItemCount { get; init; } = (_, _) => true;
 
     /// <summary>Creates an empty collection.</summary>
-    public required Func<object?[], object> Create { get; init; }
+    public required Func<object?[], object> CreateEmptyCollection { get; init; }
 
     /// <summary>Adds items and returns the result, which is a new instance if the collection is immutable.</summary>
-    public required Func<object, List<object?>, object> Fill { get; init; }
+    public required Func<object, List<object?>, object> AddItems { get; init; }
 
     public bool IsImmutable { get; init; }
 
@@ -42,10 +42,10 @@ internal sealed record CollectionShape
     /// For a hash table, finds the item whose key equals that of a given item. The result is null if the collection
     /// has no such item. The property is null for collections whose order is defined.
     /// </summary>
-    public Func<object, Func<object?, object?>>? CreateFinder { get; init; }
+    public Func<object, Func<object?, object?>>? CreateItemLookup { get; init; }
 
     /// <summary>Whether a lookup in a set or dictionary finds one of its own items.</summary>
-    public Func<object, object?, bool>? Contains { get; init; }
+    public Func<object, object?, bool>? ContainsItem { get; init; }
 
     /// <summary>Returns the shape of exactly this type, or null if it is not a supported collection.</summary>
     public static CollectionShape? ForType(Type type)
@@ -58,8 +58,8 @@ internal sealed record CollectionShape
         var arguments = type.GenericTypeArguments;
         var factory = arguments.Length switch
         {
-            1 => nameof(CreateItemShapes),
-            2 => nameof(CreatePairShapes),
+            1 => nameof(CreateShapesForItemType),
+            2 => nameof(CreateShapesForKeyValueTypes),
             _ => null,
         };
         if (factory is null || type.Namespace?.StartsWith("System.Collections.", StringComparison.Ordinal) != true)
@@ -76,13 +76,13 @@ internal sealed record CollectionShape
         new()
         {
             ItemType = type.GetElementType()!,
-            ArgumentTypes = [.. Enumerable.Repeat(typeof(int), type.GetArrayRank())],
-            GetArguments = array =>
+            ConstructorArgumentTypes = [.. Enumerable.Repeat(typeof(int), type.GetArrayRank())],
+            GetConstructorArguments = array =>
                 [.. Enumerable.Range(0, type.GetArrayRank()).Select(rank => (object)((Array)array).GetLength(rank))],
-            MatchesItemCount = (lengths, count) =>
+            ArgumentsMatchItemCount = (lengths, count) =>
                 lengths.Aggregate(BigInteger.One, (product, length) => product * (length as int? ?? -1)) == count,
-            Create = lengths => Array.CreateInstanceFromArrayType(type, [.. lengths.Cast<int>()]),
-            Fill = (array, items) => FillArray((Array)array, items),
+            CreateEmptyCollection = lengths => Array.CreateInstanceFromArrayType(type, [.. lengths.Cast<int>()]),
+            AddItems = (array, items) => FillArray((Array)array, items),
         };
 
     private static Array FillArray(Array array, List<object?> items)
@@ -101,7 +101,7 @@ internal sealed record CollectionShape
         return array;
     }
 
-    private static Dictionary<Type, CollectionShape> CreateItemShapes<T>() =>
+    private static Dictionary<Type, CollectionShape> CreateShapesForItemType<T>() =>
         new()
         {
             [typeof(List<T>)] = ForMutable<List<T>, T>((list, item) => list.Add(item)),
@@ -134,7 +134,7 @@ internal sealed record CollectionShape
                 .AsImmutable<ImmutableSortedSet<T>, T>((set, item) => set.Add(item)),
         };
 
-    private static Dictionary<Type, CollectionShape> CreatePairShapes<TKey, TValue>()
+    private static Dictionary<Type, CollectionShape> CreateShapesForKeyValueTypes<TKey, TValue>()
         where TKey : notnull
     {
         return new()
@@ -152,7 +152,7 @@ internal sealed record CollectionShape
                 comparer => new(comparer)
             ) with
             {
-                CreateFinder = null,
+                CreateItemLookup = null,
             },
             [typeof(SortedDictionary<TKey, TValue>)] = ForSortedMap<SortedDictionary<TKey, TValue>>(
                 map => map.Comparer,
@@ -218,8 +218,8 @@ internal sealed record CollectionShape
         new()
         {
             ItemType = typeof(T),
-            Create = _ => Activator.CreateInstance<TCollection>()!,
-            Fill = (collection, items) =>
+            CreateEmptyCollection = _ => Activator.CreateInstance<TCollection>()!,
+            AddItems = (collection, items) =>
             {
                 items.ForEach(item => add((TCollection)collection, (T)item!));
                 return collection;
@@ -235,11 +235,11 @@ internal sealed record CollectionShape
         {
             ItemType = typeof(T),
             IsImmutable = true,
-            Create = _ => empty,
-            Fill = FillImmutable(add),
+            CreateEmptyCollection = _ => empty,
+            AddItems = CreateImmutableItemAdder(add),
         };
 
-    private static Func<object, List<object?>, object> FillImmutable<TCollection, T>(
+    private static Func<object, List<object?>, object> CreateImmutableItemAdder<TCollection, T>(
         Func<TCollection, T, TCollection> add
     ) => (empty, items) => items.Aggregate((TCollection)empty, (result, item) => add(result, (T)item!))!;
 
@@ -247,7 +247,7 @@ internal sealed record CollectionShape
         where TCollection : ICollection<T> =>
         ForMutable<TCollection, T>((collection, item) => collection.Add(item)) with
         {
-            Contains = (collection, item) => ((TCollection)collection).Contains((T)item!),
+            ContainsItem = (collection, item) => ((TCollection)collection).Contains((T)item!),
         };
 
     private static CollectionShape ForSorted<TCollection, T, TKey>(
@@ -266,7 +266,7 @@ internal sealed record CollectionShape
         ForKeyed<TCollection, T>()
             .WithComparer(getComparer, create, (IEqualityComparer<TKey>)EqualityComparer<TKey>.Default) with
         {
-            CreateFinder = collection =>
+            CreateItemLookup = collection =>
             {
                 var byKey = ((TCollection)collection).ToLookup(getKey, getComparer((TCollection)collection));
                 return other => other is T item ? byKey[getKey(item)].Cast<object?>().FirstOrDefault() : null;
@@ -282,9 +282,10 @@ internal sealed record CollectionShape
         this with
         {
             UsesComparer = true,
-            ArgumentTypes = [typeof(TComparer)],
-            GetArguments = collection => [NullIfDefault(getComparer((TCollection)collection), defaultComparer)],
-            Create = arguments => create((TComparer?)arguments[0])!,
+            ConstructorArgumentTypes = [typeof(TComparer)],
+            GetConstructorArguments = collection =>
+                [NullIfDefault(getComparer((TCollection)collection), defaultComparer)],
+            CreateEmptyCollection = arguments => create((TComparer?)arguments[0])!,
         };
 
     private CollectionShape WithValueComparer<TMap, TValue>(
@@ -293,17 +294,21 @@ internal sealed record CollectionShape
     ) =>
         this with
         {
-            ArgumentTypes = [.. ArgumentTypes, typeof(IEqualityComparer<TValue>)],
-            GetArguments = map =>
-                [.. GetArguments(map), NullIfDefault(getComparer((TMap)map), EqualityComparer<TValue>.Default)],
-            Create = arguments => apply((TMap)Create(arguments), (IEqualityComparer<TValue>?)arguments[1])!,
+            ConstructorArgumentTypes = [.. ConstructorArgumentTypes, typeof(IEqualityComparer<TValue>)],
+            GetConstructorArguments = map =>
+                [
+                    .. GetConstructorArguments(map),
+                    NullIfDefault(getComparer((TMap)map), EqualityComparer<TValue>.Default),
+                ],
+            CreateEmptyCollection = arguments =>
+                apply((TMap)CreateEmptyCollection(arguments), (IEqualityComparer<TValue>?)arguments[1])!,
         };
 
     private CollectionShape AsImmutable<TCollection, T>(Func<TCollection, T, TCollection> add) =>
         this with
         {
             IsImmutable = true,
-            Fill = FillImmutable(add),
+            AddItems = CreateImmutableItemAdder(add),
         };
 
     /// <summary>A stack enumerates its newest item first, but must be filled with its oldest item first.</summary>

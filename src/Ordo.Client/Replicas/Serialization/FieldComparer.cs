@@ -12,14 +12,14 @@ namespace Ordo.Client;
 /// </remarks>
 internal sealed class FieldComparer
 {
-    private readonly bool _isCommand;
+    private readonly bool _isComparingCommands;
     private readonly Stack<(object Original, object Copy, StateField? Owner)> _pending = new();
     private readonly HashSet<(object, object)> _visited = new(new PairComparer());
     private readonly Dictionary<object, object> _copyByOriginal = new(ReferenceEqualityComparer.Instance);
     private readonly HashSet<object> _copies = new(ReferenceEqualityComparer.Instance);
     private (StateField? Owner, string Reason)? _difference;
 
-    private FieldComparer(bool isCommand) => _isCommand = isCommand;
+    private FieldComparer(bool isCommand) => _isComparingCommands = isCommand;
 
     /// <summary>Compares states, including runtime types, comparers and which mutable objects are shared.</summary>
     /// <returns>A clause that names a field that differs, or null if the states are equal.</returns>
@@ -48,7 +48,7 @@ internal sealed class FieldComparer
 
     private void CompareOrEnqueue(object? original, object? copy, StateField? owner)
     {
-        if (ReferenceEquals(original, copy) || (_isCommand && copy is JsonElement or JsonNode))
+        if (ReferenceEquals(original, copy) || (_isComparingCommands && copy is JsonElement or JsonNode))
         {
             return;
         }
@@ -57,7 +57,7 @@ internal sealed class FieldComparer
         {
             ReportDifference(owner, copy is null ? "is null" : "is not null");
         }
-        else if (TypeShape.ForType(original.GetType()) is not { IsScalar: true, HasIdentity: false })
+        else if (TypeShape.ForType(original.GetType()) is not { IsScalar: true, HasReferenceIdentity: false })
         {
             _pending.Push((original, copy, owner));
         }
@@ -71,14 +71,25 @@ internal sealed class FieldComparer
     {
         var shape = TypeShape.ForType(original.GetType());
         var copyShape = TypeShape.ForType(copy.GetType());
-        if (shape.HasIdentity && !TryVisit(original, copy, shape, owner))
+        if (shape.HasReferenceIdentity && !TryVisit(original, copy, shape, owner))
         {
             return;
         }
 
-        if (_isCommand && original is IEnumerable && copy is IEnumerable && (shape != copyShape || !shape.IsScalar))
+        if (
+            _isComparingCommands
+            && original is IEnumerable
+            && copy is IEnumerable
+            && (shape != copyShape || !shape.IsScalar)
+        )
         {
-            CompareItems(ToList((IEnumerable)original), ToList((IEnumerable)copy), copy, copyShape.Collection, owner);
+            CompareItems(
+                ToList((IEnumerable)original),
+                ToList((IEnumerable)copy),
+                copy,
+                copyShape.CollectionShape,
+                owner
+            );
         }
         else if (shape.Type != copyShape.Type)
         {
@@ -87,7 +98,7 @@ internal sealed class FieldComparer
                 $"has type {TypeShape.FormatTypeName(copyShape.Type)} instead of {TypeShape.FormatTypeName(shape.Type)}"
             );
         }
-        else if (_isCommand && shape.UnsupportedReason is not null && TypeShape.IsFrameworkType(shape.Type))
+        else if (_isComparingCommands && shape.UnsupportedReason is not null && TypeShape.IsFrameworkType(shape.Type))
         {
             // Only a converter can write a type such as Memory<byte>, and its private fields are not data.
         }
@@ -122,7 +133,7 @@ internal sealed class FieldComparer
     /// <summary>Returns false if the pair has been compared already, or if it breaks the sharing of objects.</summary>
     private bool TryVisit(object original, object copy, TypeShape shape, StateField? owner)
     {
-        if (_isCommand || IsInterchangeable(original, shape))
+        if (_isComparingCommands || IsImmutableValue(original, shape))
         {
             return _visited.Add((original, copy));
         }
@@ -138,37 +149,41 @@ internal sealed class FieldComparer
     }
 
     /// <summary>Whether the object cannot change, so that an equal copy serves as well as a shared reference.</summary>
-    private static bool IsInterchangeable(object value, TypeShape shape)
+    private static bool IsImmutableValue(object value, TypeShape shape)
     {
         if (value is Array { Length: 0 } or Delegate)
         {
             return true;
         }
 
-        return shape.Collection?.IsImmutable
-            ?? (shape.HasValueEquality && Array.TrueForAll(shape.Fields, field => field.Info.IsInitOnly));
+        return shape.CollectionShape?.IsImmutable
+            ?? (shape.HasValueEquality && Array.TrueForAll(shape.Fields, field => field.FieldInfo.IsInitOnly));
     }
 
     private void CompareContent(object original, object copy, TypeShape shape, StateField? owner)
     {
         foreach (var field in shape.Fields)
         {
-            if (!_isCommand || !field.IsJsonIgnored)
+            if (!_isComparingCommands || !field.IsJsonIgnored)
             {
                 CompareOrEnqueue(
-                    field.Info.GetValue(original),
-                    field.Info.GetValue(copy),
-                    field.GetReportedField(owner)
+                    field.FieldInfo.GetValue(original),
+                    field.FieldInfo.GetValue(copy),
+                    field.GetFieldForErrorMessage(owner)
                 );
             }
         }
 
-        if (shape.Collection is not { } collection)
+        if (shape.CollectionShape is not { } collection)
         {
             return;
         }
 
-        foreach (var (left, right) in collection.GetArguments(original).Zip(collection.GetArguments(copy)))
+        foreach (
+            var (left, right) in collection
+                .GetConstructorArguments(original)
+                .Zip(collection.GetConstructorArguments(copy))
+        )
         {
             if (left is int ? !left.Equals(right) : left?.GetType() != right?.GetType())
             {
@@ -180,7 +195,7 @@ internal sealed class FieldComparer
 
         var items = ToList(collection.GetItems(copy));
         CompareItems(ToList(collection.GetItems(original)), items, copy, collection, owner);
-        if (collection.Contains is { } contains && !items.TrueForAll(item => contains(copy, item)))
+        if (collection.ContainsItem is { } contains && !items.TrueForAll(item => contains(copy, item)))
         {
             ReportDifference(owner, "cannot find its own keys");
         }
@@ -202,7 +217,7 @@ internal sealed class FieldComparer
 
         // A hash table has no defined order, so its items are paired by key. Keys that are compared by reference are
         // not found in the copy, and are paired by position.
-        if (collection?.CreateFinder?.Invoke(copy) is { } find)
+        if (collection?.CreateItemLookup?.Invoke(copy) is { } find)
         {
             var found = originals.ConvertAll(item => find(item));
             var isComplete = found.Zip(originals).All(pair => pair.First is not null || pair.Second is null);

@@ -5,7 +5,7 @@ namespace Ordo.Client;
 internal sealed partial class FieldSerializer
 {
     /// <summary>Reads one object graph, in the order in which it was written.</summary>
-    private sealed class Reader(FieldSerializer serializer)
+    private sealed class ObjectGraphReader(FieldSerializer serializer)
     {
         // A level of the graph takes up to two levels of JSON: an object, and the array of its items.
         private static readonly JsonDocumentOptions Options = new() { MaxDepth = (2 * MaxDepth) + 4 };
@@ -45,28 +45,31 @@ internal sealed partial class FieldSerializer
             if (json.TryGetProperty(ReferenceProperty, out var reference))
             {
                 return _objects.GetValueOrDefault(reference.GetInt32())
-                    ?? throw CreateRestoreException(owner, "an immutable collection or a comparer is part of a cycle");
+                    ?? throw CreateDeserializationException(
+                        owner,
+                        "an immutable collection or a comparer is part of a cycle"
+                    );
             }
 
             if (json.TryGetProperty(StaticProperty, out var name))
             {
-                return serializer._statics.GetValueOrDefault(name.GetString()!)
-                    ?? throw CreateRestoreException(owner, $"the static field {name} does not exist");
+                return serializer._staticInstancesByName.GetValueOrDefault(name.GetString()!)
+                    ?? throw CreateDeserializationException(owner, $"the static field {name} does not exist");
             }
 
             var shape = ReadShape(json, declaredType, owner);
             if (shape.IsScalar)
             {
                 var content = json.TryGetProperty(ValueProperty, out var found) ? found : json;
-                return Register(json, ReadScalar(content, shape, owner)!);
+                return RegisterObjectId(json, ReadScalar(content, shape, owner)!);
             }
 
-            if (shape.Collection is { } collection)
+            if (shape.CollectionShape is { } collection)
             {
                 return ReadCollection(json, collection, owner);
             }
 
-            var value = Register(json, shape.CreateInstance());
+            var value = RegisterObjectId(json, shape.CreateInstance());
             ReadFields(json, value, shape, owner);
             return value;
         }
@@ -82,14 +85,14 @@ internal sealed partial class FieldSerializer
                 {
                     if (_types.Count == MaxTypes)
                     {
-                        throw CreateRestoreException(owner, $"the checkpoint names more than {MaxTypes} types");
+                        throw CreateDeserializationException(owner, $"the checkpoint names more than {MaxTypes} types");
                     }
 
                     _types[name] = found = serializer.FindType(name);
                 }
 
                 type = found
-                    ?? throw CreateRestoreException(
+                    ?? throw CreateDeserializationException(
                         owner,
                         $"the type {name[..Math.Min(name.Length, MaxTypeNameLength)]} is unknown"
                     );
@@ -99,7 +102,7 @@ internal sealed partial class FieldSerializer
             return
                 shape.UnsupportedReason is null && type.IsAssignableTo(expected) && (shape.IsScalar || !type.IsAbstract)
                 ? shape
-                : throw CreateRestoreException(owner, $"the type {type} is not allowed there");
+                : throw CreateDeserializationException(owner, $"the type {type} is not allowed there");
         }
 
         private object? ReadScalar(JsonElement json, TypeShape shape, StateField? owner)
@@ -110,7 +113,7 @@ internal sealed partial class FieldSerializer
             }
             catch (Exception failure) when (failure is JsonException or FormatException)
             {
-                throw CreateRestoreException(
+                throw CreateDeserializationException(
                     owner,
                     $"the saved value is not of type {TypeShape.FormatTypeName(shape.Type)}"
                 );
@@ -121,28 +124,33 @@ internal sealed partial class FieldSerializer
         {
             if (!json.TryGetProperty(ItemsProperty, out var savedItems))
             {
-                throw CreateRestoreException(owner, "the saved value is not a collection");
+                throw CreateDeserializationException(owner, "the saved value is not a collection");
             }
 
-            var arguments = new object?[collection.ArgumentTypes.Length];
+            var arguments = new object?[collection.ConstructorArgumentTypes.Length];
             if (json.TryGetProperty(ArgumentsProperty, out var savedArguments))
             {
                 arguments =
                 [
-                    .. collection.ArgumentTypes.Select((type, index) => ReadValue(savedArguments[index], type, owner)),
+                    .. collection.ConstructorArgumentTypes.Select(
+                        (type, index) => ReadValue(savedArguments[index], type, owner)
+                    ),
                 ];
             }
 
             // This comes before the allocation, so that a few bytes cannot request gigabytes.
-            if (!collection.MatchesItemCount(arguments, savedItems.GetArrayLength()))
+            if (!collection.ArgumentsMatchItemCount(arguments, savedItems.GetArrayLength()))
             {
-                throw CreateRestoreException(owner, "the length of the array differs from the number of its items");
+                throw CreateDeserializationException(
+                    owner,
+                    "the length of the array differs from the number of its items"
+                );
             }
 
-            var value = collection.Create(arguments);
+            var value = collection.CreateEmptyCollection(arguments);
             if (!collection.IsImmutable)
             {
-                Register(json, value);
+                RegisterObjectId(json, value);
             }
 
             var items = new List<object?>(savedItems.GetArrayLength());
@@ -153,11 +161,11 @@ internal sealed partial class FieldSerializer
 
             if (collection is { UsesComparer: true, IsImmutable: false })
             {
-                _deferredFills.Add(() => collection.Fill(value, items));
+                _deferredFills.Add(() => collection.AddItems(value, items));
                 return value;
             }
 
-            return Register(json, collection.Fill(value, items));
+            return RegisterObjectId(json, collection.AddItems(value, items));
         }
 
         private void ReadFields(JsonElement json, object value, TypeShape shape, StateField? owner)
@@ -166,14 +174,14 @@ internal sealed partial class FieldSerializer
             {
                 if (shape.FindField(property.Name) is { } field)
                 {
-                    field.Info.SetValue(
+                    field.FieldInfo.SetValue(
                         value,
-                        ReadValue(property.Value, field.Info.FieldType, field.GetReportedField(owner))
+                        ReadValue(property.Value, field.FieldInfo.FieldType, field.GetFieldForErrorMessage(owner))
                     );
                 }
                 else if (property.Name is not (IdProperty or ReferenceProperty or TypeProperty))
                 {
-                    throw CreateRestoreException(
+                    throw CreateDeserializationException(
                         owner,
                         $"{TypeShape.FormatTypeName(shape.Type)} has no field or property {property.Name}"
                     );
@@ -181,7 +189,7 @@ internal sealed partial class FieldSerializer
             }
         }
 
-        private object Register(JsonElement json, object value)
+        private object RegisterObjectId(JsonElement json, object value)
         {
             if (json.TryGetProperty(IdProperty, out var id))
             {
@@ -191,7 +199,7 @@ internal sealed partial class FieldSerializer
             return value;
         }
 
-        private JsonException CreateRestoreException(StateField? owner, string reason) =>
+        private JsonException CreateDeserializationException(StateField? owner, string reason) =>
             new($"{owner?.ToString() ?? TypeShape.FormatTypeName(serializer._rootType)} cannot be restored: {reason}.");
     }
 }

@@ -17,17 +17,17 @@ internal sealed partial class FieldSerializer
         );
 
     /// <summary>Writes one object graph.</summary>
-    private sealed class Writer(FieldSerializer serializer, Utf8JsonWriter json)
+    private sealed class ObjectGraphWriter(FieldSerializer serializer, Utf8JsonWriter json)
     {
-        private readonly Dictionary<object, int> _ids = new(ReferenceEqualityComparer.Instance);
-        private readonly Queue<(object Value, StateField? Owner)> _postponed = new();
+        private readonly Dictionary<object, int> _objectIds = new(ReferenceEqualityComparer.Instance);
+        private readonly Queue<(object Value, StateField? Owner)> _deferredObjects = new();
 
         public static byte[] Write(FieldSerializer serializer, object? root)
         {
             var buffer = new ArrayBufferWriter<byte>();
             using (var json = new Utf8JsonWriter(buffer))
             {
-                new Writer(serializer, json).WriteGraph(root);
+                new ObjectGraphWriter(serializer, json).WriteGraph(root);
             }
 
             return buffer.WrittenSpan.ToArray();
@@ -37,10 +37,10 @@ internal sealed partial class FieldSerializer
         {
             json.WriteStartArray();
             WriteValue(root, serializer._rootType, owner: null, depth: 0);
-            while (_postponed.TryDequeue(out var next))
+            while (_deferredObjects.TryDequeue(out var next))
             {
                 json.WriteStartObject();
-                json.WriteNumber(ReferenceProperty, _ids[next.Value]);
+                json.WriteNumber(ReferenceProperty, _objectIds[next.Value]);
                 WriteFields(next.Value, TypeShape.ForType(next.Value.GetType()), next.Owner, depth: 0);
                 json.WriteEndObject();
             }
@@ -63,14 +63,14 @@ internal sealed partial class FieldSerializer
             }
 
             var isDeclaredType = shape.Type == TypeShape.ForType(declaredType).Type;
-            if (isDeclaredType && shape is { IsScalar: true, HasIdentity: false })
+            if (isDeclaredType && shape is { IsScalar: true, HasReferenceIdentity: false })
             {
                 WriteScalar(value, shape, owner);
                 return;
             }
 
             json.WriteStartObject();
-            if (!shape.HasIdentity || !TryWriteReference(value, shape, owner))
+            if (!shape.HasReferenceIdentity || !TryWriteReference(value, shape, owner))
             {
                 if (!isDeclaredType)
                 {
@@ -92,13 +92,13 @@ internal sealed partial class FieldSerializer
         /// <summary>Refers to an object that the reader already has. Otherwise, gives the object an ID.</summary>
         private bool TryWriteReference(object value, TypeShape shape, StateField? owner)
         {
-            if (_ids.TryGetValue(value, out var id))
+            if (_objectIds.TryGetValue(value, out var id))
             {
                 json.WriteNumber(ReferenceProperty, id);
                 return true;
             }
 
-            if (serializer._staticNames.TryGetValue(value, out var name))
+            if (serializer._staticNamesByInstance.TryGetValue(value, out var name))
             {
                 if (shape.Fields.All(IsConstant))
                 {
@@ -113,13 +113,14 @@ internal sealed partial class FieldSerializer
                 }
             }
 
-            json.WriteNumber(IdProperty, _ids.Count);
-            _ids.Add(value, _ids.Count);
+            json.WriteNumber(IdProperty, _objectIds.Count);
+            _objectIds.Add(value, _objectIds.Count);
             return false;
         }
 
         private static bool IsConstant(StateField field) =>
-            field.Info.IsInitOnly && TypeShape.ForType(field.Info.FieldType) is { IsScalar: true, HasIdentity: false };
+            field.FieldInfo.IsInitOnly
+            && TypeShape.ForType(field.FieldInfo.FieldType) is { IsScalar: true, HasReferenceIdentity: false };
 
         private void WriteContent(object value, TypeShape shape, StateField? owner, int depth)
         {
@@ -128,13 +129,13 @@ internal sealed partial class FieldSerializer
                 json.WritePropertyName(ValueProperty);
                 WriteScalar(value, shape, owner);
             }
-            else if (shape.Collection is { } collection)
+            else if (shape.CollectionShape is { } collection)
             {
                 WriteCollection(value, collection, owner, depth);
             }
-            else if (shape.HasIdentity && depth >= InlineDepth)
+            else if (shape.HasReferenceIdentity && depth >= MaxInlineDepth)
             {
-                _postponed.Enqueue((value, owner));
+                _deferredObjects.Enqueue((value, owner));
             }
             else
             {
@@ -144,11 +145,11 @@ internal sealed partial class FieldSerializer
 
         private void WriteCollection(object value, CollectionShape collection, StateField? owner, int depth)
         {
-            var arguments = collection.GetArguments(value);
+            var arguments = collection.GetConstructorArguments(value);
             if (arguments.Any(argument => argument is not null))
             {
                 json.WriteStartArray(ArgumentsProperty);
-                foreach (var (argument, type) in arguments.Zip(collection.ArgumentTypes))
+                foreach (var (argument, type) in arguments.Zip(collection.ConstructorArgumentTypes))
                 {
                     WriteValue(argument, type, owner, depth + 1);
                 }
@@ -170,7 +171,12 @@ internal sealed partial class FieldSerializer
             foreach (var field in shape.Fields)
             {
                 json.WritePropertyName(field.Name);
-                WriteValue(field.Info.GetValue(value), field.Info.FieldType, field.GetReportedField(owner), depth + 1);
+                WriteValue(
+                    field.FieldInfo.GetValue(value),
+                    field.FieldInfo.FieldType,
+                    field.GetFieldForErrorMessage(owner),
+                    depth + 1
+                );
             }
         }
 

@@ -20,7 +20,7 @@ internal sealed partial class FieldSerializer
     private const string ItemsProperty = "$items";
 
     /// <summary>Objects below this depth are written after the root, so that long chains need no deep stack.</summary>
-    private const int InlineDepth = 32;
+    private const int MaxInlineDepth = 32;
 
     /// <summary>The limit for collections and structs that are nested directly in each other.</summary>
     private const int MaxDepth = 256;
@@ -45,9 +45,9 @@ internal sealed partial class FieldSerializer
 
     private readonly Type _rootType;
     private readonly HashSet<Assembly> _assemblies = [.. FrameworkAssemblies];
-    private readonly HashSet<Type> _visited = [];
-    private readonly Dictionary<string, object> _statics = [];
-    private readonly Dictionary<object, string> _staticNames = new(ReferenceEqualityComparer.Instance);
+    private readonly HashSet<Type> _visitedTypes = [];
+    private readonly Dictionary<string, object> _staticInstancesByName = [];
+    private readonly Dictionary<object, string> _staticNamesByInstance = new(ReferenceEqualityComparer.Instance);
 
     /// <param name="rootType">The declared type of the values to save.</param>
     /// <param name="applicationAssembly">An assembly whose types may appear in addition to those that the root uses.</param>
@@ -55,22 +55,22 @@ internal sealed partial class FieldSerializer
     {
         _rootType = rootType;
         _assemblies.Add(applicationAssembly);
-        Visit(rootType, owner: null);
+        RegisterAndValidateType(rootType, owner: null);
     }
 
     /// <summary>Names the first field whose declared type cannot be saved, or is null.</summary>
     public string? ValidationError { get; private set; }
 
     /// <exception cref="NotSupportedException">A value cannot be saved. The message names its field.</exception>
-    public byte[] Serialize(object? value) => Writer.Write(this, value);
+    public byte[] Serialize(object? value) => ObjectGraphWriter.Write(this, value);
 
     /// <exception cref="System.Text.Json.JsonException">The data does not fit this version of the types.</exception>
-    public object? Deserialize(ReadOnlyMemory<byte> data) => new Reader(this).Read(data);
+    public object? Deserialize(ReadOnlyMemory<byte> data) => new ObjectGraphReader(this).Read(data);
 
-    private void Visit(Type type, StateField? owner)
+    private void RegisterAndValidateType(Type type, StateField? owner)
     {
         var shape = TypeShape.ForType(type);
-        if (!_visited.Add(shape.Type))
+        if (!_visitedTypes.Add(shape.Type))
         {
             return;
         }
@@ -84,12 +84,12 @@ internal sealed partial class FieldSerializer
         _assemblies.Add(shape.Type.Assembly);
         foreach (var field in shape.Fields)
         {
-            Visit(field.Info.FieldType, field.GetReportedField(owner));
+            RegisterAndValidateType(field.FieldInfo.FieldType, field.GetFieldForErrorMessage(owner));
         }
 
         foreach (var related in GetRelatedTypes(shape))
         {
-            Visit(related, owner);
+            RegisterAndValidateType(related, owner);
         }
 
         for (
@@ -99,14 +99,14 @@ internal sealed partial class FieldSerializer
         )
         {
             _assemblies.Add(currentType.Assembly);
-            AddStatics(currentType);
+            RegisterStaticInstances(currentType);
         }
     }
 
     /// <summary>Returns the types of a collection's items, or the implementations of an abstract type.</summary>
     private static IEnumerable<Type> GetRelatedTypes(TypeShape shape)
     {
-        if (shape.Collection is { } collection)
+        if (shape.CollectionShape is { } collection)
         {
             return [collection.ItemType];
         }
@@ -135,21 +135,22 @@ internal sealed partial class FieldSerializer
     }
 
     /// <summary>Records objects such as <c>Status.Open</c>, which code may compare by reference.</summary>
-    private void AddStatics(Type type)
+    private void RegisterStaticInstances(Type type)
     {
-        foreach (var field in type.GetFields(TypeShape.DeclaredMembers | BindingFlags.Static))
+        foreach (var field in type.GetFields(TypeShape.DeclaredMemberFlags | BindingFlags.Static))
         {
             if (
                 field.IsInitOnly
                 && !field.FieldType.IsValueType
                 && field.GetValue(null) is { } value
-                && TypeShape.ForType(value.GetType()) is { HasIdentity: true, IsScalar: false, Collection: null } shape
+                && TypeShape.ForType(value.GetType())
+                    is { HasReferenceIdentity: true, IsScalar: false, CollectionShape: null } shape
                 && (shape.Type == typeof(object) || !TypeShape.IsFrameworkType(shape.Type))
             )
             {
                 var name = $"{type}.{StateField.GetSourceName(field)}";
-                _statics[name] = value;
-                _staticNames.TryAdd(value, name);
+                _staticInstancesByName[name] = value;
+                _staticNamesByInstance.TryAdd(value, name);
             }
         }
     }

@@ -10,7 +10,7 @@ namespace Ordo.Client;
 /// <summary>Describes where the instances of a type keep their state: in a scalar, in items, or in fields.</summary>
 internal sealed class TypeShape
 {
-    public const BindingFlags DeclaredMembers =
+    public const BindingFlags DeclaredMemberFlags =
         BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
     private static readonly ConcurrentDictionary<Type, TypeShape> Cache = new();
@@ -35,11 +35,11 @@ internal sealed class TypeShape
         IsScalar = type.IsEnum || ScalarSerializer.SupportedTypes.Contains(type);
         if (IsScalar)
         {
-            HasIdentity = ScalarSerializer.IsMutable(type);
+            HasReferenceIdentity = ScalarSerializer.IsMutable(type);
             return;
         }
 
-        HasIdentity = !type.IsValueType;
+        HasReferenceIdentity = !type.IsValueType;
         HasValueEquality = type.GetMethod(nameof(Equals), [typeof(object)])?.DeclaringType != typeof(object);
         HasHiddenState =
             type.IsPointer
@@ -47,19 +47,19 @@ internal sealed class TypeShape
             || type == typeof(Pointer)
             || type.IsDefined(typeof(InlineArrayAttribute))
             || type.IsDefined(typeof(UnsafeValueTypeAttribute));
-        _constructor = type.GetConstructor(DeclaredMembers | BindingFlags.Instance, Type.EmptyTypes);
+        _constructor = type.GetConstructor(DeclaredMemberFlags | BindingFlags.Instance, Type.EmptyTypes);
         UnsupportedReason = HasHiddenState ? "pointers and inline buffers are not supported" : null;
         UnsupportedReason ??= typeof(Delegate).IsAssignableFrom(type) ? "delegates and events are not supported" : null;
         for (
             var declaringType = type;
-            declaringType is not null && Collection is null;
+            declaringType is not null && CollectionShape is null;
             declaringType = declaringType.BaseType
         )
         {
-            Collection = CollectionShape.ForType(declaringType);
-            var reason = Collection is null ? AddFields(declaringType) : null;
+            CollectionShape = CollectionShape.ForType(declaringType);
+            var reason = CollectionShape is null ? AddFields(declaringType) : null;
             UnsupportedReason ??=
-                Collection is not null && declaringType != type ? "it derives from a collection" : reason;
+                CollectionShape is not null && declaringType != type ? "it derives from a collection" : reason;
         }
 
         Fields = [.. _fields.Values];
@@ -69,13 +69,13 @@ internal sealed class TypeShape
 
     public bool IsScalar { get; }
 
-    public CollectionShape? Collection { get; }
+    public CollectionShape? CollectionShape { get; }
 
     /// <summary>All instance fields, including private and inherited ones, unless they are excluded.</summary>
     public StateField[] Fields { get; } = [];
 
     /// <summary>Whether two references to one instance differ from references to two equal instances.</summary>
-    public bool HasIdentity { get; }
+    public bool HasReferenceIdentity { get; }
 
     public bool HasValueEquality { get; }
 
@@ -117,7 +117,7 @@ internal sealed class TypeShape
     /// <returns>Why they cannot be saved, or null.</returns>
     private string? AddFields(Type declaringType)
     {
-        var allFields = declaringType.GetFields(DeclaredMembers | BindingFlags.Instance);
+        var allFields = declaringType.GetFields(DeclaredMemberFlags | BindingFlags.Instance);
         var savedFields = allFields.Where(field => !field.IsDefined(typeof(NonSerializedAttribute))).ToList();
         foreach (var field in savedFields)
         {
@@ -139,7 +139,10 @@ internal sealed class TypeShape
                 : $"the framework type {FormatTypeName(declaringType)} is not supported";
         }
 
-        if (declaringType.GetMethod("Finalize", DeclaredMembers | BindingFlags.Instance, Type.EmptyTypes) is not null)
+        if (
+            declaringType.GetMethod("Finalize", DeclaredMemberFlags | BindingFlags.Instance, Type.EmptyTypes)
+            is not null
+        )
         {
             return "types with a finalizer are not supported";
         }
@@ -152,11 +155,12 @@ internal sealed class TypeShape
 
 /// <summary>A field that holds state.</summary>
 /// <param name="Name">The name in a checkpoint, which is unique within the class hierarchy.</param>
-internal sealed record StateField(FieldInfo Info, string Name)
+internal sealed record StateField(FieldInfo FieldInfo, string Name)
 {
     /// <summary>Whether the field, or the property that it backs, has <see cref="JsonIgnoreAttribute"/>.</summary>
     public bool IsJsonIgnored { get; } =
-        Info.DeclaringType!.GetMember(GetSourceName(Info), TypeShape.DeclaredMembers | BindingFlags.Instance)
+        FieldInfo
+            .DeclaringType!.GetMember(GetSourceName(FieldInfo), TypeShape.DeclaredMemberFlags | BindingFlags.Instance)
             .Any(member => member.IsDefined(typeof(JsonIgnoreAttribute)));
 
     /// <summary>Returns the name in the source code: that of the property or parameter for a generated field.</summary>
@@ -164,9 +168,10 @@ internal sealed record StateField(FieldInfo Info, string Name)
         field.Name.StartsWith('<') && field.Name.IndexOf('>') is > 1 and var end ? field.Name[1..end] : field.Name;
 
     /// <summary>Returns the field to name in an error about this one. It is never a framework's field.</summary>
-    public StateField? GetReportedField(StateField? owner) => IsDeclaredByFramework ? owner : this;
+    public StateField? GetFieldForErrorMessage(StateField? owner) => IsDeclaredByFramework ? owner : this;
 
-    public override string ToString() => $"{TypeShape.FormatTypeName(Info.DeclaringType!)}.{GetSourceName(Info)}";
+    public override string ToString() =>
+        $"{TypeShape.FormatTypeName(FieldInfo.DeclaringType!)}.{GetSourceName(FieldInfo)}";
 
-    private bool IsDeclaredByFramework { get; } = TypeShape.IsFrameworkType(Info.DeclaringType!);
+    private bool IsDeclaredByFramework { get; } = TypeShape.IsFrameworkType(FieldInfo.DeclaringType!);
 }

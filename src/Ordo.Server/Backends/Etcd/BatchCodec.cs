@@ -9,8 +9,8 @@ internal static class BatchCodec
 {
     private const int MaxCommands = 1 << 15; // A term has 16 bits for the place.
     private const int MaxBytes = 1 << 20; // Of all commands, unless one is alone. etcd takes requests of 1.5 MiB by default.
-    private const int MaxPatchedLength = byte.MaxValue; // A place is one byte.
-    private const byte PatchMarker = 0; // Where the length would stand: no command is empty.
+    private const int MaxDeltaEncodedLength = byte.MaxValue; // A place is one byte.
+    private const byte DeltaMarker = 0; // Where the length would stand: no command is empty.
 
     /// <summary>Takes as many commands out of a queue as one batch holds.</summary>
     public static ReadOnlyMemory<byte> Write(long clusterTimeMs, Queue<ReadOnlyMemory<byte>> commands)
@@ -25,7 +25,7 @@ internal static class BatchCodec
         )
         {
             var command = commands.Dequeue().Span;
-            if (!TryWritePatch(writer, previous, command))
+            if (!TryWriteDelta(writer, previous, command))
             {
                 writer.WriteLengthPrefixedBytes(command);
             }
@@ -46,14 +46,14 @@ internal static class BatchCodec
         Memory<byte> buffer = default; // One array for many commands: the collector has fewer to follow.
         while (reader.Remaining > 0 && !reader.HasFailed && commands.Count < MaxCommands)
         {
-            if (reader.ReadLengthPrefixedBytes().Length is > PatchMarker and var length)
+            if (reader.ReadLengthPrefixedBytes().Length is > DeltaMarker and var length)
             {
                 commands.Add(value.Slice(reader.Position - length, length));
                 continue;
             }
 
             var patch = reader.ReadLengthPrefixedBytes();
-            if (commands is not [.., { Length: <= MaxPatchedLength } previous] || patch.Length % 2 != 0)
+            if (commands is not [.., { Length: <= MaxDeltaEncodedLength } previous] || patch.Length % 2 != 0)
             {
                 return false;
             }
@@ -81,14 +81,14 @@ internal static class BatchCodec
     /// <summary>
     /// Writes the places where a command differs from the one before it, each with its byte, if that is shorter.
     /// </summary>
-    private static bool TryWritePatch(ByteWriter writer, ReadOnlySpan<byte> previous, ReadOnlySpan<byte> command)
+    private static bool TryWriteDelta(ByteWriter writer, ReadOnlySpan<byte> previous, ReadOnlySpan<byte> command)
     {
-        if (command.Length != previous.Length || command.Length > MaxPatchedLength)
+        if (command.Length != previous.Length || command.Length > MaxDeltaEncodedLength)
         {
             return false;
         }
 
-        Span<byte> patch = stackalloc byte[2 * MaxPatchedLength];
+        Span<byte> patch = stackalloc byte[2 * MaxDeltaEncodedLength];
         var length = 0;
         for (var offset = 0; offset < command.Length; offset++)
         {
@@ -103,7 +103,7 @@ internal static class BatchCodec
             return false;
         }
 
-        writer.WriteByte(PatchMarker);
+        writer.WriteByte(DeltaMarker);
         writer.WriteLengthPrefixedBytes(patch[..length]);
         return true;
     }

@@ -12,10 +12,10 @@ namespace Ordo.Server.Backends.Etcd;
 /// </remarks>
 internal readonly record struct BatchId(MemberId Member, ulong Incarnation, ulong FirstCommandNumber)
 {
-    public const string LogPrefix = "log/";
+    public const string LogKeyPrefix = "log/";
 
     /// <summary>Null when the key is none of a batch, or of one with other bytes.</summary>
-    public static BatchId? TryParse(StoredKey batch) =>
+    public static BatchId? TryParse(EtcdKeyValue batch) =>
         batch.Name.Split('/', '-') is ["log", var memberText, var incarnationText, var numberText, var hash]
         && hash == ComputeHash(batch.Value)
         && byte.TryParse(memberText, NumberStyles.None, provider: null, out var id)
@@ -29,7 +29,7 @@ internal readonly record struct BatchId(MemberId Member, ulong Incarnation, ulon
 
     public string ToKey(ReadOnlyMemory<byte> value) => $"{this}-{ComputeHash(value)}";
 
-    public override string ToString() => $"{LogPrefix}{Member.Value}/{Incarnation:x16}-{FirstCommandNumber:x16}";
+    public override string ToString() => $"{LogKeyPrefix}{Member.Value}/{Incarnation:x16}-{FirstCommandNumber:x16}";
 
     private static string ComputeHash(ReadOnlyMemory<byte> value) => $"{Hash64.Compute(value.Span):x16}";
 }
@@ -39,8 +39,8 @@ internal readonly record struct KeyRange(string Start, string End)
 {
     /// <summary>A key; or all below one that ends with a stroke, behind which the zero sorts.</summary>
     public static KeyRange ForKeyOrPrefix(string name) =>
-        name.EndsWith('/') ? new(name, $"{name[..^1]}0") : new(name, NextKey(name));
+        name.EndsWith('/') ? new(name, $"{name[..^1]}0") : new(name, GetSuccessorKey(name));
 
     /// <summary>The first key that can follow one.</summary>
-    public static string NextKey(string name) => $"{name}\0";
+    public static string GetSuccessorKey(string name) => $"{name}\0";
 }

@@ -8,7 +8,7 @@ using Ordo.Server.Runtime;
 namespace Ordo.Server.Backends.Etcd;
 
 /// <summary>
-/// The way to etcd and back for one <see cref="EtcdLeader"/>: it stores batches, follows the log, and confirms reads.
+/// The way to etcd and back for one <see cref="EtcdLeaderAdapter"/>: it stores batches, follows the log, and confirms reads.
 /// </summary>
 /// <remarks>docs/FORMATS.md says what stands below the prefix.</remarks>
 internal sealed partial class EtcdBackend : ILogBackend
@@ -22,20 +22,20 @@ internal sealed partial class EtcdBackend : ILogBackend
 
     private readonly EtcdOptions _options;
     private readonly LogBackendContext _context;
-    private readonly SynchronizedEtcdLeader _leader;
+    private readonly SynchronizedEtcdLeaderAdapter _leader;
     private readonly EtcdConnection _etcd;
-    private readonly EtcdKeyStore _keys;
+    private readonly EtcdKeyStore _keyStore;
     private readonly EtcdEnrollment _enrollment;
     private readonly EtcdPresence _presence;
-    private readonly EtcdSnapshotTransfer _snapshots;
+    private readonly EtcdSnapshotTransfer _snapshotTransfer;
     private readonly EtcdLogTrimmer _trimmer;
     private readonly CancellationTokenSource _stop = new(); // Nothing more is asked of etcd.
-    private readonly SemaphoreSlim _readSignal = new(0);
+    private readonly SemaphoreSlim _pendingReadSignal = new(0);
     private readonly Timer _batchTimer;
     private readonly Task _runTask;
     private readonly TaskCompletionSource _historyVerified = new(TaskCreationOptions.RunContinuationsAsynchronously); // It belongs to this history.
     private volatile TaskCompletionSource _caughtUp = new(TaskCreationOptions.RunContinuationsAsynchronously); // The member has the log.
-    private string? _waitReason; // Why it has not.
+    private string? _notCaughtUpReason; // Why it has not.
     private string? _noSpaceReason;
     private string? _putError;
     private string? _fatalError;
@@ -45,19 +45,22 @@ internal sealed partial class EtcdBackend : ILogBackend
     private EtcdBackend(EtcdOptions options, bool bootstrap, LogBackendContext context)
     {
         (_options, _context) = (options, context);
-        _leader = new SynchronizedEtcdLeader(new EtcdLeader(context.Handshake.From, context.Recovered), context.Post);
+        _leader = new SynchronizedEtcdLeaderAdapter(
+            new EtcdLeaderAdapter(context.Handshake.From, context.RecoveredState),
+            context.PostInput
+        );
         _etcd = new EtcdConnection(options, context.Logger, _stop.Token);
-        _keys = new EtcdKeyStore(_etcd, options.Prefix);
-        _enrollment = new EtcdEnrollment(_keys, context);
-        _presence = new EtcdPresence(_etcd, _keys, context);
-        _snapshots = new EtcdSnapshotTransfer(_keys, _leader, context);
-        _trimmer = new EtcdLogTrimmer(_keys, context);
+        _keyStore = new EtcdKeyStore(_etcd, options.KeyPrefix);
+        _enrollment = new EtcdEnrollment(_keyStore, context);
+        _presence = new EtcdPresence(_etcd, _keyStore, context);
+        _snapshotTransfer = new EtcdSnapshotTransfer(_keyStore, _leader, context);
+        _trimmer = new EtcdLogTrimmer(_keyStore, context);
         _batchTimer = new Timer(_ => SendNextBatch());
-        context.Post(
+        context.PostInput(
             new HandshakeInput(
                 context.Handshake with
                 {
-                    From = BootstrapMachine.ExternalBackendId,
+                    From = BootstrapMachine.ExternalBackendMemberId,
                     MaxFeatureLevel = int.MaxValue,
                 }
             )
@@ -79,19 +82,19 @@ internal sealed partial class EtcdBackend : ILogBackend
         context => new EtcdBackend(options, bootstrap, context);
 
     /// <inheritdoc/>
-    public string Name => _etcd.Name;
+    public string Name => _etcd.DisplayName;
 
     /// <inheritdoc/>
     public string? GetUnavailableReason(MemberInput request) =>
         request switch
         {
-            SubmitInput => _fatalError ?? _etcd.OutageMessage ?? _waitReason ?? _noSpaceReason ?? _putError,
-            ReadInput { IsLocal: false } => _fatalError ?? _etcd.OutageMessage ?? _waitReason,
+            SubmitInput => _fatalError ?? _etcd.OutageMessage ?? _notCaughtUpReason ?? _noSpaceReason ?? _putError,
+            ReadInput { IsLocal: false } => _fatalError ?? _etcd.OutageMessage ?? _notCaughtUpReason,
             _ => null,
         };
 
     /// <inheritdoc/>
-    public void Send(PeerMessage message)
+    public void SendToLeader(PeerMessage message)
     {
         _leader.Update(leader => leader.Receive(message));
         switch (message)
@@ -99,8 +102,8 @@ internal sealed partial class EtcdBackend : ILogBackend
             case ForwardedCommands:
                 SendNextBatch();
                 break; // In this thread: no other one must wake up first.
-            case ReadIndexRequest when _readSignal.CurrentCount == 0:
-                _readSignal.Release();
+            case ReadIndexRequest when _pendingReadSignal.CurrentCount == 0:
+                _pendingReadSignal.Release();
                 break;
             case MemberStatus status:
                 _presence.LocalStatus = status;
@@ -126,7 +129,7 @@ internal sealed partial class EtcdBackend : ILogBackend
     /// <summary>Sends the next batch, unless one is under way, or its commands gather for a moment.</summary>
     private void SendNextBatch()
     {
-        var now = SynchronizedEtcdLeader.Now;
+        var now = SynchronizedEtcdLeaderAdapter.Now;
         var (batch, lingerUntil) = _leader.Query(leader => (leader.DequeueBatch(now), leader.LingerUntil));
         if (batch is var (name, value))
         {
@@ -145,7 +148,7 @@ internal sealed partial class EtcdBackend : ILogBackend
         {
             try
             {
-                await _keys.PutAsync(name, value);
+                await _keyStore.PutAsync(name, value);
                 break;
             }
             catch (RpcException rpcError)
@@ -166,13 +169,13 @@ internal sealed partial class EtcdBackend : ILogBackend
         await _historyVerified.Task.WaitAsync(_stop.Token);
         while (true)
         {
-            await _readSignal.WaitAsync(_stop.Token);
+            await _pendingReadSignal.WaitAsync(_stop.Token);
             if (
-                _leader.Query(leader => (leader.DequeueReads(), leader.GetMissingRanges())) is
+                _leader.Query(leader => (leader.DequeueReads(), leader.GetMissingLogRanges())) is
                 ({ Count: > 0 } reads, var missingRanges)
             )
             {
-                var result = await _keys.ReadAsync(missingRanges, "floor");
+                var result = await _keyStore.ReadAsync(missingRanges, "floor");
                 _leader.Update(leader => leader.ConfirmReads(result, reads));
             }
         }
@@ -198,35 +201,35 @@ internal sealed partial class EtcdBackend : ILogBackend
     {
         while (await _enrollment.TryEnrollAsync(_leader.Query(leader => leader.LastRevision), bootstrap) is { } reason)
         {
-            SetUnavailableReason(ref _waitReason, reason);
+            SetUnavailableReason(ref _notCaughtUpReason, reason);
             await Task.Delay(MaintenanceInterval, _stop.Token);
         }
 
         if (await _enrollment.DetectDataLossAsync(_leader.Query(leader => leader.LastRevision)) is { } dataLoss)
         {
-            _waitReason = dataLoss.Message;
+            _notCaughtUpReason = dataLoss.Message;
             await SalvageLogAsync();
             throw dataLoss;
         }
 
-        _waitReason = null;
-        await _snapshots.ResetTransferKeysAsync();
+        _notCaughtUpReason = null;
+        await _snapshotTransfer.ResetTransferKeysAsync();
         for (var canResume = false; ; )
         {
             var caughtUpRevision =
                 canResume && _leader.Query(leader => leader.LastBatch) is { } lastBatch
                     ? lastBatch.CreateRevision
                     : await CatchUpAsync();
-            canResume = caughtUpRevision is { } revision && await WatchAsync(revision + 1);
+            canResume = caughtUpRevision is { } revision && await WatchLogAsync(revision + 1);
         }
     }
 
     /// <summary>
     /// Delivers what is put from a revision on. True when only the connection has ended, false when the history has.
     /// </summary>
-    private async Task<bool> WatchAsync(long from)
+    private async Task<bool> WatchLogAsync(long from)
     {
-        await foreach (var response in _etcd.WatchAsync(_keys.CreateLogWatchRequest(from)))
+        await foreach (var response in _etcd.WatchAsync(_keyStore.CreateLogWatchRequest(from)))
         {
             if (response.Canceled || (response.Created && !await IsHistoryIntactAsync()))
             {
@@ -234,7 +237,7 @@ internal sealed partial class EtcdBackend : ILogBackend
                 return false;
             }
 
-            await AppendBatchesAsync(response.Events.Select(put => _keys.ToStoredKey(put.Kv)));
+            await AppendBatchesAsync(response.Events.Select(put => _keyStore.ToStoredKey(put.Kv)));
             _caughtUp.TrySetResult();
         }
 
@@ -248,7 +251,7 @@ internal sealed partial class EtcdBackend : ILogBackend
     private async Task<bool> IsHistoryIntactAsync()
     {
         var (lastBatch, pendingKey) = _leader.Query(leader => (leader.LastBatch, leader.PendingBatchKey));
-        var result = await _keys.ReadAsync(new[] { "lost", lastBatch?.Name, pendingKey }.OfType<string>());
+        var result = await _keyStore.ReadAsync(new[] { "lost", lastBatch?.Name, pendingKey }.OfType<string>());
         _enrollment.ThrowIfDataLost(result);
         return (lastBatch is null || result[lastBatch.Name]?.CreateRevision == lastBatch.CreateRevision)
             && (pendingKey is null || result[pendingKey] is not null);
@@ -261,7 +264,7 @@ internal sealed partial class EtcdBackend : ILogBackend
     private async Task<long?> CatchUpAsync()
     {
         var (lastRevision, pendingKey) = _leader.Query(leader => (leader.LastRevision, leader.PendingBatchKey));
-        var result = await _keys.ReadAsync("floor", "lost");
+        var result = await _keyStore.ReadAsync("floor", "lost");
         _enrollment.ThrowIfDataLost(result);
         if (lastRevision < result.LogStartRevision)
         {
@@ -269,12 +272,12 @@ internal sealed partial class EtcdBackend : ILogBackend
                 ? new(TaskCreationOptions.RunContinuationsAsynchronously)
                 : _caughtUp;
             SetUnavailableReason(
-                ref _waitReason,
+                ref _notCaughtUpReason,
                 "This member lacks what the log in etcd has let go: it waits for the state of another member, which must run."
             );
             _historyVerified.TrySetResult(); // Only to a leader does the member say how much it has taken.
-            await _snapshots.ReceiveAsync(_stop.Token);
-            _waitReason = null;
+            await _snapshotTransfer.ReceiveAsync(_stop.Token);
+            _notCaughtUpReason = null;
             return null;
         }
 
@@ -302,7 +305,7 @@ internal sealed partial class EtcdBackend : ILogBackend
     private async Task SalvageLogAsync()
     {
         var lastRevision = _leader.Query(leader => leader.LastRevision);
-        var result = await _keys.ReadAsync("floor");
+        var result = await _keyStore.ReadAsync("floor");
         if (
             lastRevision >= result.LogStartRevision
             && await ReadLogAsync(lastRevision, result.Revision) is { } log
@@ -316,11 +319,11 @@ internal sealed partial class EtcdBackend : ILogBackend
     /// <summary>
     /// The batches from a create revision on, in their order. Null when somebody has compacted between two pages.
     /// </summary>
-    private async Task<List<StoredKey>?> ReadLogAsync(long from, long revision)
+    private async Task<List<EtcdKeyValue>?> ReadLogAsync(long from, long revision)
     {
         try
         {
-            return await _keys
+            return await _keyStore
                 .ReadLogPagesAsync(revision)
                 .SelectMany(page => page)
                 .Where(batch => batch.CreateRevision >= from)
@@ -336,11 +339,11 @@ internal sealed partial class EtcdBackend : ILogBackend
     /// <summary>
     /// Delivers no faster than the member applies: in memory, commands take some twenty times their room in etcd.
     /// </summary>
-    private async ValueTask AppendBatchesAsync(IEnumerable<StoredKey> batches)
+    private async ValueTask AppendBatchesAsync(IEnumerable<EtcdKeyValue> batches)
     {
         foreach (var chunk in batches.Chunk(BatchesPerChunk))
         {
-            _leader.Update(leader => leader.AppendBatches(chunk, SynchronizedEtcdLeader.Now));
+            _leader.Update(leader => leader.AppendBatches(chunk, SynchronizedEtcdLeaderAdapter.Now));
             while (_leader.Query(leader => leader.IsMemberLagging))
             {
                 _stop.Token.ThrowIfCancellationRequested();
@@ -382,8 +385,8 @@ internal sealed partial class EtcdBackend : ILogBackend
 
     private async Task RunMaintenanceAsync()
     {
-        var (requestedAt, isBackgroundIdle) = (SynchronizedEtcdLeader.Now, _backgroundMaintenance.IsCompleted); // What is read next shows all that chores did before.
-        var result = await _keys.ReadAsync(
+        var (requestedAt, isBackgroundIdle) = (SynchronizedEtcdLeaderAdapter.Now, _backgroundMaintenance.IsCompleted); // What is read next shows all that chores did before.
+        var result = await _keyStore.ReadAsync(
             "age",
             "clock",
             "covered/",
@@ -395,9 +398,11 @@ internal sealed partial class EtcdBackend : ILogBackend
         );
         _enrollment.ThrowIfDataLost(result);
         var clock = result["clock"] ?? throw await _enrollment.ReportRollbackAsync();
-        _leader.Update(leader => leader.Clock.Observe(clock.Number, requestedAt, SynchronizedEtcdLeader.Now));
+        _leader.Update(leader =>
+            leader.ClusterClock.Observe(clock.ValueAsNumber, requestedAt, SynchronizedEtcdLeaderAdapter.Now)
+        );
         SendNextBatch();
-        _presence.PostPeerUpdates(result);
+        _presence.PostPeerStatusToMember(result);
         var freeBytes = await CheckFreeSpaceAsync();
         if (await _presence.PublishAsync(result))
         {
@@ -405,7 +410,10 @@ internal sealed partial class EtcdBackend : ILogBackend
             _backgroundMaintenance = isBackgroundIdle
                 ? FailOnErrorAsync(
                     IgnoreNoSpaceAsync(
-                        Task.WhenAll(_snapshots.ServeRequestsAsync(result, freeBytes), _trimmer.TrimAsync(result))
+                        Task.WhenAll(
+                            _snapshotTransfer.ServeRequestsAsync(result, freeBytes),
+                            _trimmer.TrimAsync(result)
+                        )
                     )
                 )
                 : _backgroundMaintenance;
@@ -415,15 +423,18 @@ internal sealed partial class EtcdBackend : ILogBackend
     }
 
     /// <summary>Makes the cluster older.</summary>
-    private async Task AdvanceClusterTimeAsync(StoredKey clock)
+    private async Task AdvanceClusterTimeAsync(EtcdKeyValue clock)
     {
-        var now = SynchronizedEtcdLeader.Now;
+        var now = SynchronizedEtcdLeaderAdapter.Now;
         if (
-            _leader.Query(leader => leader.Clock.Estimate(now)) is { } clusterTimeMs
-            && await _keys.WriteIfAsync(_keys.IfUnchanged(clock), _keys.Put(clock.Name, clusterTimeMs))
+            _leader.Query(leader => leader.ClusterClock.Estimate(now)) is { } clusterTimeMs
+            && await _keyStore.WriteIfAsync(
+                _keyStore.IfUnchanged(clock),
+                _keyStore.CreatePutOp(clock.Name, clusterTimeMs)
+            )
         )
         {
-            _leader.Update(leader => leader.Clock.Observe(clusterTimeMs, now, now));
+            _leader.Update(leader => leader.ClusterClock.Observe(clusterTimeMs, now, now));
         }
     }
 
@@ -441,7 +452,7 @@ internal sealed partial class EtcdBackend : ILogBackend
         );
         if (freeBytes < 0 && _leader.Query(leader => leader.HasEntriesAfterSnapshot))
         {
-            _context.Post(new SnapshotDueInput()); // With a snapshot, what it covers can leave etcd.
+            _context.PostInput(new SnapshotDueInput()); // With a snapshot, what it covers can leave etcd.
         }
 
         return freeBytes;
@@ -483,7 +494,7 @@ internal sealed partial class EtcdBackend : ILogBackend
             {
                 await _stop.CancelAsync();
                 await SaveFinalSnapshotAsync();
-                _context.Fail(reason);
+                _context.FailMember(reason);
             }
         }
     }
@@ -496,7 +507,7 @@ internal sealed partial class EtcdBackend : ILogBackend
                 is (true, var snapshotRevision)
         )
         {
-            _context.Post(new SnapshotDueInput());
+            _context.PostInput(new SnapshotDueInput());
             if (
                 !await _leader.WaitUntilAsync(leader =>
                     !leader.HasEntriesAfterSnapshot || leader.SnapshotRevision > snapshotRevision
@@ -517,7 +528,7 @@ internal sealed partial class EtcdBackend : ILogBackend
             var detail when rpcError.StatusCode == StatusCode.Unimplemented =>
                 $"What answers is no {Name}: {detail.TrimEnd('.')}. Name the ports that etcd has for clients (etcd:servers).",
             var detail =>
-                $"etcd refuses this member: {detail}. If it asks for a user, name one that may read and write below '{_keys.Prefix}' (etcd:user).",
+                $"etcd refuses this member: {detail}. If it asks for a user, name one that may read and write below '{_keyStore.Prefix}' (etcd:user).",
         };
 
     /// <summary>Keeps why requests are refused, and tells it once.</summary>

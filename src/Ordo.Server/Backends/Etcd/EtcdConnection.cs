@@ -22,7 +22,7 @@ internal sealed partial class EtcdConnection : IDisposable
     private readonly CancellationToken _stop;
     private readonly GrpcChannel[] _channels;
     private readonly X509Certificate2? _certificate;
-    private ServerSelection _current;
+    private ServerSelection _currentServer;
     private Metadata? _headers;
     private Outage? _outage;
     private (ulong Leader, ServerSelection? From) _lastLeaderSearch;
@@ -62,10 +62,10 @@ internal sealed partial class EtcdConnection : IDisposable
             );
         }
 
-        _current = CreateSelection(0);
+        _currentServer = CreateServerSelection(0);
     }
 
-    public string Name => $"etcd at {string.Join(", ", _options.Servers)}";
+    public string DisplayName => $"etcd at {string.Join(", ", _options.Servers)}";
 
     /// <summary>What to tell callers while no majority of etcd has answered for some seconds; else null.</summary>
     public string? OutageMessage => _outage is { ExceedsThreshold: true } outage ? outage.Message : null;
@@ -82,7 +82,7 @@ internal sealed partial class EtcdConnection : IDisposable
         {
             if (
                 await TryCallAsync(
-                    _current,
+                    _currentServer,
                     (server, options) => call(server, options).ResponseAsync,
                     timeout ?? CallTimeout
                 ) is
@@ -95,9 +95,9 @@ internal sealed partial class EtcdConnection : IDisposable
     }
 
     /// <summary>Renews a lease; null when the outcome is not known.</summary>
-    public Task<LeaseKeepAliveResponse?> KeepAliveAsync(long lease) =>
+    public Task<LeaseKeepAliveResponse?> RenewLeaseAsync(long lease) =>
         TryCallAsync(
-            _current,
+            _currentServer,
             async (server, options) =>
             {
                 using var call = new Lease.LeaseClient(server).LeaseKeepAlive(options);
@@ -111,8 +111,11 @@ internal sealed partial class EtcdConnection : IDisposable
     /// <summary>What a watch says until its server fails, loses its leader, or is left for another one.</summary>
     public async IAsyncEnumerable<WatchResponse> WatchAsync(WatchRequest request)
     {
-        var selection = _current;
-        using var watchStop = CancellationTokenSource.CreateLinkedTokenSource(_stop, selection.Deselected.Token);
+        var selection = _currentServer;
+        using var watchStop = CancellationTokenSource.CreateLinkedTokenSource(
+            _stop,
+            selection.SwitchCancellation.Token
+        );
         using var watch = await TryCallAsync(selection, OpenAsync, CallTimeout);
         for (var hasResponse = watch is not null; hasResponse; )
         {
@@ -151,12 +154,12 @@ internal sealed partial class EtcdConnection : IDisposable
         var status = await CallAsync(
             (server, call) => new Maintenance.MaintenanceClient(server).StatusAsync(new StatusRequest(), call)
         );
-        if (status.Leader != status.Header.MemberId && _lastLeaderSearch != (status.Leader, _current)) // Once: it may be none of the list.
+        if (status.Leader != status.Header.MemberId && _lastLeaderSearch != (status.Leader, _currentServer)) // Once: it may be none of the list.
         {
-            _lastLeaderSearch = (status.Leader, _current);
+            _lastLeaderSearch = (status.Leader, _currentServer);
             for (var server = 0; server < _channels.Length; server++)
             {
-                _ = SwitchIfLeaderAsync(_lastLeaderSearch.From, server);
+                _ = SwitchToServerIfLeaderAsync(_lastLeaderSearch.From, server);
             }
         }
 
@@ -169,7 +172,7 @@ internal sealed partial class EtcdConnection : IDisposable
         _certificate?.Dispose();
     }
 
-    private async Task SwitchIfLeaderAsync(ServerSelection from, int server)
+    private async Task SwitchToServerIfLeaderAsync(ServerSelection from, int server)
     {
         try
         {
@@ -207,7 +210,7 @@ internal sealed partial class EtcdConnection : IDisposable
             );
             if (Interlocked.Exchange(ref _outage, null) is { IsLogged: true })
             {
-                LogOutageEnded(Name);
+                LogOutageEnded(DisplayName);
             }
 
             return response;
@@ -232,7 +235,7 @@ internal sealed partial class EtcdConnection : IDisposable
             ? "no answer in time"
             : failure.DebugException?.GetBaseException().Message ?? failure.Detail;
         var message =
-            $"No {Name} orders anything ({reason.TrimEnd('.')}). See whether a majority of its servers runs, and whether etcd:servers is right: with https:// for TLS.";
+            $"No {DisplayName} orders anything ({reason.TrimEnd('.')}). See whether a majority of its servers runs, and whether etcd:servers is right: with https:// for TLS.";
         var previous = _outage;
         var outage = new Outage(previous?.StartedAtMs ?? startedAtMs, message);
         _outage = outage = outage with { IsLogged = outage.ExceedsThreshold };
@@ -245,12 +248,13 @@ internal sealed partial class EtcdConnection : IDisposable
     /// <summary>Of several calls that fail together, one goes on: false for the others.</summary>
     private async Task<bool> SwitchServerAsync(ServerSelection selection, int server)
     {
-        var switched = Interlocked.CompareExchange(ref _current, CreateSelection(server), selection) == selection;
-        await selection.Deselected.CancelAsync();
+        var switched =
+            Interlocked.CompareExchange(ref _currentServer, CreateServerSelection(server), selection) == selection;
+        await selection.SwitchCancellation.CancelAsync();
         return switched;
     }
 
-    private ServerSelection CreateSelection(int server) =>
+    private ServerSelection CreateServerSelection(int server) =>
         new(server, _channels[server].CreateCallInvoker(), new CancellationTokenSource());
 
     /// <summary>A token gets old, too, when somebody changes users or roles.</summary>
@@ -328,7 +332,11 @@ internal sealed partial class EtcdConnection : IDisposable
     private partial void LogOutageEnded(string name);
 
     /// <summary>The time for which one server is asked.</summary>
-    private sealed record ServerSelection(int ServerIndex, CallInvoker Invoker, CancellationTokenSource Deselected);
+    private sealed record ServerSelection(
+        int ServerIndex,
+        CallInvoker Invoker,
+        CancellationTokenSource SwitchCancellation
+    );
 
     private sealed record Outage(long StartedAtMs, string Message, bool IsLogged = false)
     {

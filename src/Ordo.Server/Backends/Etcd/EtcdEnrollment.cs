@@ -18,11 +18,11 @@ internal sealed class EtcdEnrollment(EtcdKeyStore keys, LogBackendContext contex
 
     private readonly Lock _fileLock = new();
     private readonly Handshake _handshake = context.Handshake;
-    private readonly long _clusterTimeMs = context.Recovered.State.TimeMs;
-    private readonly long _incarnation = (long)context.Recovered.IncarnationRecord.Incarnation;
+    private readonly long _clusterTimeMs = context.RecoveredState.State.TimeMs;
+    private readonly long _incarnation = (long)context.RecoveredState.IncarnationRecord.Incarnation;
     private long _savedRevision;
 
-    private string DirectoryKey => $"directories/{_handshake.From}";
+    private string DirectoryIdKey => $"directories/{_handshake.From}";
 
     private string IncarnationKey => $"starts/{_handshake.From}";
 
@@ -36,9 +36,9 @@ internal sealed class EtcdEnrollment(EtcdKeyStore keys, LogBackendContext contex
     public async Task<string?> TryEnrollAsync(long revision, bool bootstrap)
     {
         var lastBatch = AtomicFile.TryLoad(context.Disk, LastBatchFileName);
-        var isRestored = revision == EtcdLeader.RestoredRevision;
+        var isRestored = revision == EtcdLeaderAdapter.RestoredStateRevision;
         KeyReadResult result;
-        while ((result = await keys.ReadAsync(DirectoryKey, IncarnationKey, "members/"))[DirectoryKey] is null)
+        while ((result = await keys.ReadAsync(DirectoryIdKey, IncarnationKey, "members/"))[DirectoryIdKey] is null)
         {
             if (lastBatch is not null)
             {
@@ -47,7 +47,7 @@ internal sealed class EtcdEnrollment(EtcdKeyStore keys, LogBackendContext contex
                 );
             }
 
-            List<Handshake> others = [.. result.WithPrefix("members/").Select(other => other.Handshake)];
+            List<Handshake> others = [.. result.GetKeysWithPrefix("members/").Select(other => other.ValueAsHandshake)];
             if (others.Count == 0 && !isRestored)
             {
                 if (!bootstrap)
@@ -56,9 +56,9 @@ internal sealed class EtcdEnrollment(EtcdKeyStore keys, LogBackendContext contex
                         + "whether etcd:prefix is right; to begin a new cluster, start a member once with --bootstrap.";
                 }
 
-                if (await context.CheckPeers() is { } reason)
+                if (await context.CheckPeersBeforeBootstrap() is { } reason)
                 {
-                    if ((await keys.ReadAsync("members/")).WithPrefix("members/").Any())
+                    if ((await keys.ReadAsync("members/")).GetKeysWithPrefix("members/").Any())
                     {
                         continue; // The peer has bootstrapped this very cluster in the meantime.
                     }
@@ -76,8 +76,8 @@ internal sealed class EtcdEnrollment(EtcdKeyStore keys, LogBackendContext contex
                     ? []
                     :
                     [
-                        keys.Put("floor", revision),
-                        keys.Put(
+                        keys.CreatePutOp("floor", revision),
+                        keys.CreatePutOp(
                             "clock",
                             _clusterTimeMs > 0
                                 ? _clusterTimeMs
@@ -86,18 +86,18 @@ internal sealed class EtcdEnrollment(EtcdKeyStore keys, LogBackendContext contex
                     ];
             await keys.WriteIfAsync(
                 keys.IfNotModifiedSince(KeyRange.ForKeyOrPrefix("members/"), result.Revision),
-                [keys.Put(DirectoryKey, DirectoryId), CreateHandshakePut(), .. bootstrapOps]
+                [keys.CreatePutOp(DirectoryIdKey, DirectoryId), CreateHandshakePut(), .. bootstrapOps]
             );
         }
 
-        if (result[DirectoryKey]!.Text != DirectoryId)
+        if (result[DirectoryIdKey]!.ValueAsText != DirectoryId)
         {
             throw new MemberInvariantException(
                 $"Below '{keys.Prefix}' in etcd another directory is member {_handshake.From}. Give each cluster a prefix of its own (etcd:prefix). If the directory of this member was lost, give the new one a number that no member had."
             );
         }
 
-        if (result[IncarnationKey]?.Number > _incarnation)
+        if (result[IncarnationKey]?.ValueAsNumber > _incarnation)
         {
             throw new MemberInvariantException(
                 $"This is an older copy of the directory of member {_handshake.From}, which has been started since. Put the newest one back; if it is lost, give a new one a number that no member had."
@@ -109,7 +109,7 @@ internal sealed class EtcdEnrollment(EtcdKeyStore keys, LogBackendContext contex
             AtomicFile.Save(context.Disk, LastBatchFileName, "0 "u8);
         }
 
-        await keys.WriteAsync(CreateHandshakePut(), keys.Put(IncarnationKey, _incarnation));
+        await keys.WriteAsync(CreateHandshakePut(), keys.CreatePutOp(IncarnationKey, _incarnation));
         return null;
     }
 
@@ -120,7 +120,7 @@ internal sealed class EtcdEnrollment(EtcdKeyStore keys, LogBackendContext contex
         var lastBatch = Encoding.UTF8.GetString(AtomicFile.TryLoad(context.Disk, LastBatchFileName)!).Split(' ');
         (_savedRevision, var name) = (
             long.Parse(lastBatch[0], CultureInfo.InvariantCulture),
-            BatchId.LogPrefix + lastBatch[1]
+            BatchId.LogKeyPrefix + lastBatch[1]
         );
         var result = await keys.ReadAsync(_savedRevision > revision ? ["lost", "floor", name] : ["lost"]);
         return FindReportedDataLoss(result)
@@ -136,7 +136,7 @@ internal sealed class EtcdEnrollment(EtcdKeyStore keys, LogBackendContext contex
     /// <summary>
     /// Notes the newest batch that the member has, so that an etcd that was set back is known after a restart, too.
     /// </summary>
-    public void SaveLastBatch(StoredKey? batch)
+    public void SaveLastBatch(EtcdKeyValue? batch)
     {
         lock (_fileLock)
         {
@@ -147,7 +147,7 @@ internal sealed class EtcdEnrollment(EtcdKeyStore keys, LogBackendContext contex
                     AtomicFile.Save(
                         context.Disk,
                         LastBatchFileName,
-                        Encoding.UTF8.GetBytes($"{batch!.CreateRevision} {batch.Name[BatchId.LogPrefix.Length..]}")
+                        Encoding.UTF8.GetBytes($"{batch!.CreateRevision} {batch.Name[BatchId.LogKeyPrefix.Length..]}")
                     );
                     _savedRevision = batch.CreateRevision;
                 }
@@ -159,7 +159,7 @@ internal sealed class EtcdEnrollment(EtcdKeyStore keys, LogBackendContext contex
         }
     }
 
-    public bool IsNewerThanSaved(StoredKey? batch) => batch?.CreateRevision > Volatile.Read(ref _savedRevision);
+    public bool IsNewerThanSaved(EtcdKeyValue? batch) => batch?.CreateRevision > Volatile.Read(ref _savedRevision);
 
     /// <summary>
     /// Tells members that had less, and so cannot notice it, that etcd was set back. Gives why this one stops.
@@ -168,9 +168,9 @@ internal sealed class EtcdEnrollment(EtcdKeyStore keys, LogBackendContext contex
     {
         try
         {
-            if ((await keys.ReadAsync(DirectoryKey))[DirectoryKey]?.Text == DirectoryId)
+            if ((await keys.ReadAsync(DirectoryIdKey))[DirectoryIdKey]?.ValueAsText == DirectoryId)
             {
-                await keys.WriteIfAsync(keys.IfAbsent("lost"), keys.Put("lost", _handshake.From.Value));
+                await keys.WriteIfAsync(keys.IfAbsent("lost"), keys.CreatePutOp("lost", _handshake.From.Value));
             }
         }
         catch (RpcException failure) when (EtcdConnection.IsNoSpaceError(failure))
@@ -191,7 +191,7 @@ internal sealed class EtcdEnrollment(EtcdKeyStore keys, LogBackendContext contex
     }
 
     private MemberInvariantException? FindReportedDataLoss(KeyReadResult result) =>
-        result["lost"] is { } reporter ? CreateDataLossException($"member {reporter.Number}") : null;
+        result["lost"] is { } reporter ? CreateDataLossException($"member {reporter.ValueAsNumber}") : null;
 
     private MemberInvariantException CreateDataLossException(string memberName) =>
         new(
@@ -235,6 +235,6 @@ internal sealed class EtcdEnrollment(EtcdKeyStore keys, LogBackendContext contex
     {
         var writer = new ByteWriter();
         HandshakeCodec.Write(writer, _handshake);
-        return keys.Put($"members/{_handshake.From}", writer.WrittenMemory);
+        return keys.CreatePutOp($"members/{_handshake.From}", writer.WrittenMemory);
     }
 }

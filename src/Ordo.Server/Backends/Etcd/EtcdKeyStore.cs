@@ -25,8 +25,8 @@ internal sealed class EtcdKeyStore(EtcdConnection etcd, string prefix)
         {
             Success =
             {
-                keysOnlyRanges.Select(range => Get(range, keysOnly: true)),
-                names.Select(name => Get(KeyRange.ForKeyOrPrefix(name), keysOnly: false)),
+                keysOnlyRanges.Select(range => CreateRangeOp(range, keysOnly: true)),
+                names.Select(name => CreateRangeOp(KeyRange.ForKeyOrPrefix(name), keysOnly: false)),
             },
         };
         var response = await etcd.CallAsync((server, call) => new KV.KVClient(server).TxnAsync(request, call));
@@ -39,9 +39,9 @@ internal sealed class EtcdKeyStore(EtcdConnection etcd, string prefix)
     /// <summary>The log as it was at a revision (0: as it is), page by page in the order of its keys.</summary>
     /// <remarks>Asked to sort or to choose by create revision, etcd would load the whole log for each page. It loads
     /// values also when only keys are asked for, and their size says how long the next page may be.</remarks>
-    public async IAsyncEnumerable<List<StoredKey>> ReadLogPagesAsync(long revision)
+    public async IAsyncEnumerable<List<EtcdKeyValue>> ReadLogPagesAsync(long revision)
     {
-        var log = KeyRange.ForKeyOrPrefix(BatchId.LogPrefix);
+        var log = KeyRange.ForKeyOrPrefix(BatchId.LogKeyPrefix);
         var request = new RangeRequest
         {
             Key = ToFullKey(log.Start),
@@ -76,8 +76,8 @@ internal sealed class EtcdKeyStore(EtcdConnection etcd, string prefix)
         {
             CreateRequest = new()
             {
-                Key = ToFullKey(BatchId.LogPrefix),
-                RangeEnd = ToFullKey(KeyRange.ForKeyOrPrefix(BatchId.LogPrefix).End),
+                Key = ToFullKey(BatchId.LogKeyPrefix),
+                RangeEnd = ToFullKey(KeyRange.ForKeyOrPrefix(BatchId.LogKeyPrefix).End),
                 StartRevision = revision,
                 Filters = { WatchFilter.NoDelete },
             },
@@ -88,16 +88,16 @@ internal sealed class EtcdKeyStore(EtcdConnection etcd, string prefix)
     /// It does not ask whether the key exists: each server of etcd would copy its write buffer to answer that.
     /// </remarks>
     public Task PutAsync(string name, ReadOnlyMemory<byte> value) =>
-        etcd.CallAsync((server, call) => new KV.KVClient(server).PutAsync(Put(name, value).RequestPut, call));
+        etcd.CallAsync((server, call) => new KV.KVClient(server).PutAsync(CreatePutOp(name, value).RequestPut, call));
 
     public Task WriteAsync(params IEnumerable<RequestOp> changes) =>
-        CommitAsync(new TxnRequest { Success = { changes } });
+        CommitTransactionAsync(new TxnRequest { Success = { changes } });
 
     /// <summary>
     /// False when the condition does not hold, which may be because a try whose answer was lost has written.
     /// </summary>
     public Task<bool> WriteIfAsync(Compare condition, params IEnumerable<RequestOp> changes) =>
-        CommitAsync(new TxnRequest { Compare = { condition }, Success = { changes } });
+        CommitTransactionAsync(new TxnRequest { Compare = { condition }, Success = { changes } });
 
     public Compare IfAbsent(string name) => IfNotModifiedSince(KeyRange.ForKeyOrPrefix(name), revision: 0);
 
@@ -111,7 +111,7 @@ internal sealed class EtcdKeyStore(EtcdConnection etcd, string prefix)
             ModRevision = revision + 1,
         };
 
-    public Compare IfUnchanged(StoredKey key) =>
+    public Compare IfUnchanged(EtcdKeyValue key) =>
         new()
         {
             Key = ToFullKey(key.Name),
@@ -119,7 +119,7 @@ internal sealed class EtcdKeyStore(EtcdConnection etcd, string prefix)
             ModRevision = key.ModRevision,
         };
 
-    public RequestOp Put(string name, ReadOnlyMemory<byte> value, long lease = 0) =>
+    public RequestOp CreatePutOp(string name, ReadOnlyMemory<byte> value, long lease = 0) =>
         new()
         {
             RequestPut = new()
@@ -130,23 +130,24 @@ internal sealed class EtcdKeyStore(EtcdConnection etcd, string prefix)
             },
         };
 
-    public RequestOp Put(string name, string text, long lease = 0) =>
-        Put(name, ByteString.CopyFromUtf8(text).Memory, lease);
+    public RequestOp CreatePutOp(string name, string text, long lease = 0) =>
+        CreatePutOp(name, ByteString.CopyFromUtf8(text).Memory, lease);
 
-    public RequestOp Put(string name, long number) => Put(name, number.ToString(CultureInfo.InvariantCulture));
+    public RequestOp CreatePutOp(string name, long number) =>
+        CreatePutOp(name, number.ToString(CultureInfo.InvariantCulture));
 
-    public RequestOp Delete(string name) => Delete(KeyRange.ForKeyOrPrefix(name));
+    public RequestOp CreateDeleteOp(string name) => CreateDeleteOp(KeyRange.ForKeyOrPrefix(name));
 
-    public RequestOp Delete(KeyRange range) =>
+    public RequestOp CreateDeleteOp(KeyRange range) =>
         new()
         {
             RequestDeleteRange = new() { Key = ToFullKey(range.Start), RangeEnd = ToFullKey(range.End) },
         };
 
-    public StoredKey ToStoredKey(KeyValue key) =>
+    public EtcdKeyValue ToStoredKey(KeyValue key) =>
         new(key.Key.ToStringUtf8()[prefix.Length..], key.CreateRevision, key.ModRevision, key.Value.Memory, key.Lease);
 
-    private RequestOp Get(KeyRange range, bool keysOnly) =>
+    private RequestOp CreateRangeOp(KeyRange range, bool keysOnly) =>
         new()
         {
             RequestRange = new()
@@ -157,7 +158,7 @@ internal sealed class EtcdKeyStore(EtcdConnection etcd, string prefix)
             },
         };
 
-    private async Task<bool> CommitAsync(TxnRequest request) =>
+    private async Task<bool> CommitTransactionAsync(TxnRequest request) =>
         (await etcd.CallAsync((server, call) => new KV.KVClient(server).TxnAsync(request, call))).Succeeded;
 
     private ByteString ToFullKey(string name) => ByteString.CopyFromUtf8(prefix + name);

@@ -19,12 +19,12 @@ internal sealed class EtcdPresence(EtcdConnection etcd, EtcdKeyStore keys, LogBa
     public MemberStatus? LocalStatus { get; set; }
 
     /// <summary>Gives the member what the others say, as if it were connected to them.</summary>
-    public void PostPeerUpdates(KeyReadResult result)
+    public void PostPeerStatusToMember(KeyReadResult result)
     {
         foreach (
             var peer in context
                 .Handshake.Configuration!.Members.Select(entry => entry.Id)
-                .Where(id => id != _self && id != BootstrapMachine.ExternalBackendId)
+                .Where(id => id != _self && id != BootstrapMachine.ExternalBackendMemberId)
         )
         {
             if (
@@ -33,10 +33,10 @@ internal sealed class EtcdPresence(EtcdConnection etcd, EtcdKeyStore keys, LogBa
             )
             {
                 _handshakeRevisions[handshake.Name] = handshake.ModRevision;
-                context.Post(new HandshakeInput(handshake.Handshake));
+                context.PostInput(new HandshakeInput(handshake.ValueAsHandshake));
             }
 
-            context.Post(
+            context.PostInput(
                 result[$"status/{peer}"] is { } status
                     ? new PeerMessageInput(peer, status.DecodeMessage<MemberStatus>())
                     : new PeerDisconnectedInput(peer)
@@ -51,7 +51,7 @@ internal sealed class EtcdPresence(EtcdConnection etcd, EtcdKeyStore keys, LogBa
     {
         try
         {
-            if (_leaseId == 0 || await etcd.KeepAliveAsync(_leaseId) is { TTL: <= 0 })
+            if (_leaseId == 0 || await etcd.RenewLeaseAsync(_leaseId) is { TTL: <= 0 })
             {
                 _leaseId = (
                     await etcd.CallAsync(
@@ -73,12 +73,14 @@ internal sealed class EtcdPresence(EtcdConnection etcd, EtcdKeyStore keys, LogBa
                 )
             )
             {
-                await keys.WriteAsync(keys.Put($"status/{_self}", StoredKey.EncodeMessage(status), _leaseId));
+                await keys.WriteAsync(
+                    keys.CreatePutOp($"status/{_self}", EtcdKeyValue.EncodeMessage(status), _leaseId)
+                );
             }
 
             return result["age"] is { } clockOwner
                 ? clockOwner.Lease == _leaseId
-                : await keys.WriteIfAsync(keys.IfAbsent("age"), keys.Put("age", $"{_self}", _leaseId));
+                : await keys.WriteIfAsync(keys.IfAbsent("age"), keys.CreatePutOp("age", $"{_self}", _leaseId));
         }
         catch (RpcException failure) when (failure.StatusCode == StatusCode.NotFound)
         {

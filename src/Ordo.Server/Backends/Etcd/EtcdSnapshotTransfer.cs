@@ -11,7 +11,7 @@ namespace Ordo.Server.Backends.Etcd;
 /// </summary>
 internal sealed class EtcdSnapshotTransfer(
     EtcdKeyStore keys,
-    SynchronizedEtcdLeader etcdLeader,
+    SynchronizedEtcdLeaderAdapter etcdLeader,
     LogBackendContext context
 )
 {
@@ -24,17 +24,17 @@ internal sealed class EtcdSnapshotTransfer(
     /// </summary>
     public Task ResetTransferKeysAsync() =>
         keys.WriteAsync(
-            keys.Put($"covered/{_self}", etcdLeader.Query(leader => leader.SnapshotRevision)),
-            keys.Delete(RequestKey),
-            keys.Delete($"snapshot/{_self}/")
+            keys.CreatePutOp($"covered/{_self}", etcdLeader.Query(leader => leader.SnapshotRevision)),
+            keys.CreateDeleteOp(RequestKey),
+            keys.CreateDeleteOp($"snapshot/{_self}/")
         );
 
     /// <summary>Asks for a snapshot, and gives it to the member.</summary>
     public async Task ReceiveAsync(CancellationToken stop)
     {
-        await keys.WriteAsync(keys.Put(RequestKey, ""));
+        await keys.WriteAsync(keys.CreatePutOp(RequestKey, ""));
         while (
-            (await keys.ReadAsync(RequestKey))[RequestKey]?.Text is not { Length: > 0 } sender
+            (await keys.ReadAsync(RequestKey))[RequestKey]?.ValueAsText is not { Length: > 0 } sender
             || !await TryInstallAsync(sender)
         )
         {
@@ -48,11 +48,11 @@ internal sealed class EtcdSnapshotTransfer(
     /// <param name="freeBytes">How many bytes etcd may take.</param>
     public async Task ServeRequestsAsync(KeyReadResult result, long freeBytes)
     {
-        foreach (var request in result.WithPrefix("wanted/").Where(request => request.Value.IsEmpty))
+        foreach (var request in result.GetKeysWithPrefix("wanted/").Where(request => request.Value.IsEmpty))
         {
             if (etcdLeader.Query(leader => leader.SnapshotRevision) < result.LogStartRevision)
             {
-                context.Post(new SnapshotDueInput()); // It is lent the next time.
+                context.PostInput(new SnapshotDueInput()); // It is lent the next time.
                 return;
             }
 
@@ -62,7 +62,7 @@ internal sealed class EtcdSnapshotTransfer(
             }
             catch (CorruptFileException corruption)
             {
-                context.Post(new CorruptionInput(corruption.Summary)); // It is written anew, and lent the next time.
+                context.PostInput(new CorruptionInput(corruption.Summary)); // It is written anew, and lent the next time.
             }
         }
     }
@@ -74,7 +74,7 @@ internal sealed class EtcdSnapshotTransfer(
         {
             if ((await keys.ReadAsync($"snapshot/{_self}/{sender}/{offset:x16}")).Keys is not [var stored])
             {
-                await keys.WriteAsync(keys.Put(RequestKey, "")); // A lender whose answer was lost has taken it back.
+                await keys.WriteAsync(keys.CreatePutOp(RequestKey, "")); // A lender whose answer was lost has taken it back.
                 return false;
             }
 
@@ -97,17 +97,17 @@ internal sealed class EtcdSnapshotTransfer(
         return true;
     }
 
-    private async Task UploadAsync(StoredKey request, long freeBytes)
+    private async Task UploadAsync(EtcdKeyValue request, long freeBytes)
     {
         var chunkPrefix = $"snapshot/{request.Name["wanted/".Length..]}/{_self}/";
-        await keys.WriteAsync(keys.Delete(chunkPrefix));
+        await keys.WriteAsync(keys.CreateDeleteOp(chunkPrefix));
         foreach (var part in context.ReadSnapshot())
         {
             var fits = 2 * part.TotalBytes <= freeBytes;
             await keys.WriteAsync(
-                keys.Put(
+                keys.CreatePutOp(
                     $"{chunkPrefix}{part.Offset:x16}",
-                    StoredKey.EncodeMessage(
+                    EtcdKeyValue.EncodeMessage(
                         new SnapshotChunk(
                             part.Term,
                             part.Index,
@@ -125,9 +125,9 @@ internal sealed class EtcdSnapshotTransfer(
             }
         }
 
-        if (!await keys.WriteIfAsync(keys.IfUnchanged(request), keys.Put(request.Name, $"{_self}")))
+        if (!await keys.WriteIfAsync(keys.IfUnchanged(request), keys.CreatePutOp(request.Name, $"{_self}")))
         {
-            await keys.WriteAsync(keys.Delete(chunkPrefix)); // Somebody else was quicker.
+            await keys.WriteAsync(keys.CreateDeleteOp(chunkPrefix)); // Somebody else was quicker.
         }
     }
 }

@@ -56,54 +56,55 @@ internal static class ApiDocs
     }
 
     public static Action<OpenApiOperation> PathParameter(string name, OpenApiSchema schema, string description) =>
-        Parameter(name, ParameterLocation.Path, schema, description, required: true);
+        DescribeParameter(name, ParameterLocation.Path, schema, description, required: true);
 
     public static Action<OpenApiOperation> QueryParameter(string name, OpenApiSchema schema, string description) =>
-        Parameter(name, ParameterLocation.Query, schema, description, required: false);
+        DescribeParameter(name, ParameterLocation.Query, schema, description, required: false);
 
     public static Action<OpenApiOperation> HeaderParameter(string name, OpenApiSchema schema, string description) =>
-        Parameter(name, ParameterLocation.Header, schema, description, required: false);
+        DescribeParameter(name, ParameterLocation.Header, schema, description, required: false);
 
     public static Action<OpenApiOperation> SessionParameters() =>
         HeaderParameter(
             SessionHeaders.SessionId,
-            ApiSchemas.PositiveInteger,
+            OpenApiSchemas.PositiveInteger,
             "The session; with it, the request is executed once."
         )
         + HeaderParameter(
             SessionHeaders.RequestNumber,
-            ApiSchemas.PositiveInteger,
+            OpenApiSchemas.PositiveInteger,
             "The request's number within the session, from 1 on."
         )
         + HeaderParameter(
-            SessionHeaders.LowestAwaited,
-            ApiSchemas.PositiveInteger,
+            SessionHeaders.LowestAwaitedRequestNumber,
+            OpenApiSchemas.PositiveInteger,
             "The lowest request number whose answer the client still waits for."
         );
 
     public static Action<OpenApiOperation> ReadLevelParameter() =>
         QueryParameter(
             "read",
-            ApiSchemas.StringEnum("linearizable", "local"),
+            OpenApiSchemas.StringEnum("linearizable", "local"),
             "local reads this member's state as it is; the header Ordo-Read tells which it was."
         );
 
-    public static Action<OpenApiOperation> Body(OpenApiSchema schema) => Body(JsonResponse.ContentType, schema);
+    public static Action<OpenApiOperation> DescribeRequestBody(OpenApiSchema schema) =>
+        DescribeRequestBody(JsonResponse.ContentType, schema);
 
-    public static Action<OpenApiOperation> Body(string contentType, OpenApiSchema schema) =>
+    public static Action<OpenApiOperation> DescribeRequestBody(string contentType, OpenApiSchema schema) =>
         operation =>
             operation.RequestBody = new OpenApiRequestBody
             {
                 Content = new Dictionary<string, OpenApiMediaType> { [contentType] = new() { Schema = schema } },
             };
 
-    public static Action<OpenApiOperation> Response(int status, string description, OpenApiSchema schema) =>
-        Response(status, description, JsonResponse.ContentType, schema);
+    public static Action<OpenApiOperation> DescribeResponse(int status, string description, OpenApiSchema schema) =>
+        DescribeResponse(status, description, JsonResponse.ContentType, schema);
 
-    public static Action<OpenApiOperation> Response(int status, string description) =>
+    public static Action<OpenApiOperation> DescribeResponse(int status, string description) =>
         operation => operation.Responses!.Add($"{status}", new OpenApiResponse { Description = description });
 
-    public static Action<OpenApiOperation> Response(
+    public static Action<OpenApiOperation> DescribeResponse(
         int status,
         string description,
         string contentType,
@@ -120,7 +121,7 @@ internal static class ApiDocs
             );
 
     /// <summary>The same answer in another type, for who accepts that.</summary>
-    public static Action<OpenApiOperation> AlternativeResponse(
+    public static Action<OpenApiOperation> DescribeAlternativeContentType(
         int status,
         string contentType,
         OpenApiSchema schema,
@@ -138,13 +139,16 @@ internal static class ApiDocs
         {
             foreach (var status in statuses)
             {
-                Response(status, ReasonPhrases.GetReasonPhrase(status), Problem.ContentType, ApiSchemas.Problem)(
-                    operation
-                );
+                DescribeResponse(
+                    status,
+                    ReasonPhrases.GetReasonPhrase(status),
+                    HttpProblem.ContentType,
+                    OpenApiSchemas.Problem
+                )(operation);
             }
         };
 
-    private static Action<OpenApiOperation> Parameter(
+    private static Action<OpenApiOperation> DescribeParameter(
         string name,
         ParameterLocation location,
         OpenApiSchema schema,

@@ -25,7 +25,7 @@ internal sealed class FrameSender(Stream stream, MemberMetrics metrics, Cancella
     /// <summary>Why the connection can take no more, when it was a send that failed.</summary>
     public Exception? SendError { get; private set; }
 
-    public void Add(PeerMessage message)
+    public void Enqueue(PeerMessage message)
     {
         lock (_lock)
         {

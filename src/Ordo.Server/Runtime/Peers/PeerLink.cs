@@ -53,7 +53,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
 
     private DnsEndPoint CurrentEndpoint => Endpoints[_endpointIndex % Endpoints.Count];
 
-    public void Enqueue(PeerMessage message) => _sender?.Add(message);
+    public void Enqueue(PeerMessage message) => _sender?.Enqueue(message);
 
     public void Flush() => _sender?.Flush();
 
@@ -82,7 +82,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
                     retryDelay = InitialRetryDelay;
                     await using (stream)
                     {
-                        await ServeAsync(stream);
+                        await RunConnectionAsync(stream);
                     }
 
                     _endpointIndex--; // It is looked for there first.
@@ -262,7 +262,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
         _hasWarned = false;
     }
 
-    private async Task ServeAsync(Stream stream)
+    private async Task RunConnectionAsync(Stream stream)
     {
         using var connectionClosed = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
         var sender = new FrameSender(stream, _host.Metrics, connectionClosed);

@@ -54,7 +54,7 @@ internal sealed class PeerLinks(
         foreach (
             var (member, peerAddress) in configuration is null
                 ? configured.Select(member => (new MemberId(member.Id), ""))
-                : GetPeers(configuration)
+                : GetPeersToDial(configuration)
         )
         {
             var endpoints = GetEndpoints(member.Value, peerAddress);
@@ -110,7 +110,7 @@ internal sealed class PeerLinks(
     }
 
     /// <summary>Learners need nothing of each other.</summary>
-    private IEnumerable<(MemberId Member, string PeerAddress)> GetPeers(ClusterConfiguration configuration)
+    private IEnumerable<(MemberId Member, string PeerAddress)> GetPeersToDial(ClusterConfiguration configuration)
     {
         var isLearner = configuration[self.Value] is { ShouldBeVoter: false };
         return configuration

@@ -27,7 +27,7 @@ internal sealed class PeerRejectionTracker(TimeProvider time)
     /// <summary>
     /// Notes what was said to a peer, null when nothing stands against it. Gives whether it is worth a warning.
     /// </summary>
-    public bool Record(MemberId peer, HandshakeRejection? rejection)
+    public bool RecordHandshakeResult(MemberId peer, HandshakeRejection? rejection)
     {
         peer = peer.WithoutGeneration; // A later life starts with a clean slate.
         lock (_lock)

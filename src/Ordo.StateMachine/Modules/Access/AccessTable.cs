@@ -12,14 +12,14 @@ public sealed class AccessTable : IStateFeature
 
     private readonly ContentHash _contentHash;
     private readonly SessionTable _sessions;
-    private readonly RevocationTable _revocations;
+    private readonly UserRevocationTable _revocations;
     private readonly Dictionary<Principal, AccessUser> _byPrincipal = [];
 
     internal AccessTable(ContentHash contentHash, SessionTable sessions)
     {
         _contentHash = contentHash;
         _sessions = sessions;
-        _revocations = new RevocationTable(contentHash);
+        _revocations = new UserRevocationTable(contentHash);
     }
 
     /// <summary>The users, sorted by name. Each change creates a new list, so other threads may keep one.</summary>
@@ -56,7 +56,7 @@ public sealed class AccessTable : IStateFeature
         };
     }
 
-    CommandResult IStateFeature.Execute(in EncodedCommand command, CommandContext context)
+    CommandResult IStateFeature.ExecuteCommand(in EncodedCommand command, CommandContext context)
     {
         var fields = command.FieldReader;
         var request = SetAccessCommand.Read(command.Kind, ref fields);
@@ -106,13 +106,13 @@ public sealed class AccessTable : IStateFeature
         return false;
     }
 
-    void IStateFeature.Capture(ICollection<ISnapshotSection> sections)
+    void IStateFeature.CaptureSnapshot(ICollection<ISnapshotSection> sections)
     {
-        sections.Add(new SnapshotSection(Users));
-        sections.Add(_revocations.Capture());
+        sections.Add(new UsersSnapshotSection(Users));
+        sections.Add(_revocations.CaptureSnapshot());
     }
 
-    bool? IStateFeature.TryLoad(
+    bool? IStateFeature.TryLoadSnapshotRecord(
         RecordKind kind,
         ref ByteReader fields,
         ReadOnlySpan<byte> record,
@@ -121,7 +121,7 @@ public sealed class AccessTable : IStateFeature
         kind switch
         {
             RecordKind.User => TryLoadUser(ref fields),
-            RecordKind.Revocation => _revocations.TryLoad(ref fields),
+            RecordKind.Revocation => _revocations.TryLoadSnapshotRecord(ref fields),
             _ => null,
         };
 
@@ -133,7 +133,7 @@ public sealed class AccessTable : IStateFeature
             {
                 Id = position,
                 TokenId = position,
-                CertificateCutoffMs = _revocations.GetLastRevokedAtMs(request.Name),
+                CertificatesValidAfterMs = _revocations.GetLastRevokedAtMs(request.Name),
             };
         if (!request.TokenHash.IsEmpty && !request.TokenHash.Span.SequenceEqual(user.TokenHash.Span))
         {
@@ -153,7 +153,7 @@ public sealed class AccessTable : IStateFeature
         {
             Id = fields.ReadVarUInt64(),
             TokenId = fields.ReadVarUInt64(),
-            CertificateCutoffMs = (long)fields.ReadVarUInt64(),
+            CertificatesValidAfterMs = (long)fields.ReadVarUInt64(),
         };
         if (fields.HasFailed || (Users.Count > 0 && string.CompareOrdinal(Users[^1].Name, user.Name) >= 0))
         {
@@ -189,11 +189,11 @@ public sealed class AccessTable : IStateFeature
             User.WriteTo(writer);
             writer.WriteVarUInt64(User.Id);
             writer.WriteVarUInt64(User.TokenId);
-            writer.WriteVarUInt64((ulong)User.CertificateCutoffMs);
+            writer.WriteVarUInt64((ulong)User.CertificatesValidAfterMs);
         }
     }
 
-    private sealed class SnapshotSection(IReadOnlyList<AccessUser> users) : ISnapshotSection
+    private sealed class UsersSnapshotSection(IReadOnlyList<AccessUser> users) : ISnapshotSection
     {
         public RecordKind Kind => RecordKind.User;
 

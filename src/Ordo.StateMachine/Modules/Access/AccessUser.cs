@@ -22,7 +22,7 @@ public enum Permission : byte
 }
 
 /// <summary>A right on all sequences and topics whose names begin so; with an empty prefix on everything.</summary>
-public readonly record struct AccessRule(Permission Permission, string Prefix);
+public readonly record struct AccessRule(Permission Permission, string NamePrefix);
 
 /// <summary>Somebody who may do something.</summary>
 /// <param name="TokenHash">
@@ -50,7 +50,7 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IRe
     /// When an earlier user with this name was revoked, in Unix milliseconds, or 0. Only certificates whose validity
     /// begins after this time identify this user.
     /// </summary>
-    public long CertificateCutoffMs { get; init; }
+    public long CertificatesValidAfterMs { get; init; }
 
     public Principal TokenPrincipal => new(PrincipalKind.Token, TokenId);
 
@@ -74,7 +74,7 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IRe
     {
         for (var i = 0; i < Rules.Count; i++)
         {
-            if (Rules[i].Permission >= permission && name.StartsWith(Rules[i].Prefix, StringComparison.Ordinal))
+            if (Rules[i].Permission >= permission && name.StartsWith(Rules[i].NamePrefix, StringComparison.Ordinal))
             {
                 return true;
             }
@@ -96,8 +96,8 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IRe
         ?? Rules
             .Select(rule =>
                 rule.Permission is Permission.None or > Permission.Admin ? "A right is read, write or admin."
-                : rule.Prefix.Length == 0 ? null
-                : SequenceName.Validate(rule.Prefix, subject: "prefix")
+                : rule.NamePrefix.Length == 0 ? null
+                : SequenceName.Validate(rule.NamePrefix, subject: "prefix")
             )
             .FirstOrDefault(error => error is not null);
 
@@ -109,7 +109,7 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IRe
         foreach (var rule in Rules)
         {
             writer.WriteByte((byte)rule.Permission);
-            writer.WriteString(rule.Prefix);
+            writer.WriteString(rule.NamePrefix);
         }
 
         writer.WriteByte((byte)QuotaPercent);

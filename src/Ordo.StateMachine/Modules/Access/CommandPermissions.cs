@@ -8,7 +8,7 @@ public static class CommandPermissions
 {
     /// <summary>Returns the permission that a command needs, and the name that it needs it on.</summary>
     /// <returns>An empty name means that the permission is needed on all names.</returns>
-    public static (Permission Permission, string Name) GetRequired(Command command) =>
+    public static (Permission Permission, string Name) GetRequiredPermissionAndTarget(Command command) =>
         (GetRequiredPermission(command.Kind), GetTargetName(command));
 
     /// <summary>Returns whether a user may send an encoded command. This allocates nothing.</summary>

@@ -43,7 +43,7 @@ public readonly record struct QuotaUsage(long Count, long Bytes)
 internal static class MemoryFootprint
 {
     /// <summary>The longest encoding of the three numbers and the owner that follow the text of a key.</summary>
-    private const int KeyFieldBytes = 32;
+    private const int IdempotencyKeyMetadataBytes = 32;
 
     public static QuotaUsage Session => new(1, 256);
 
@@ -52,7 +52,7 @@ internal static class MemoryFootprint
 
     public static QuotaUsage ForSequence(int nameLength) => new(1, 640 + (2 * nameLength));
 
-    public static QuotaUsage ForKey(int keyLength) => new(1, 56 + KeyFieldBytes + keyLength);
+    public static QuotaUsage ForIdempotencyKey(int keyLength) => new(1, 56 + IdempotencyKeyMetadataBytes + keyLength);
 
     public static QuotaUsage ForResponse(int recordLength) => new(1, 40 + recordLength);
 
@@ -64,12 +64,12 @@ internal static class MemoryFootprint
 
     public static QuotaUsage ForRegister(int nameLength) => new(0, 1024 + (2 * nameLength));
 
-    public static QuotaUsage ForFormat(int nameLength, int formatLength) =>
+    public static QuotaUsage ForNumberFormat(int nameLength, int formatLength) =>
         new(0, 512 + (2 * nameLength) + (8 * formatLength));
 
     public static QuotaUsage ForPeriod(int nameLength) => new(0, 640 + (2 * nameLength));
 
-    public static QuotaUsage ForNumbers(long count, int keyLength) => new(count, count * (32 + keyLength));
+    public static QuotaUsage ForIssuedNumbers(long count, int keyLength) => new(count, count * (32 + keyLength));
 
     public static QuotaUsage ForVoidedNumber(int nameLength, int reasonLength) =>
         new(0, 160 + (2 * (nameLength + reasonLength)));

@@ -17,19 +17,19 @@ public sealed class QuotaTable : IStateFeature
     private readonly StateLimits _limits;
     private readonly QuotaUsage[] _totalUsage = new QuotaUsage[Enum.GetValues<QuotaResource>().Length];
     private readonly Dictionary<(ulong OwnerId, QuotaResource Resource), QuotaUsage> _usageByOwner = [];
-    private Quotas _current = Quotas.Default;
+    private Quotas _currentQuotas = Quotas.Default;
 
     internal QuotaTable(ContentHash contentHash, StateLimits limits)
     {
         _contentHash = contentHash;
         _limits = limits;
-        _contentHash.Add(_current);
+        _contentHash.Add(_currentQuotas);
     }
 
-    public Quotas Current => _current;
+    public Quotas CurrentQuotas => _currentQuotas;
 
     /// <summary>The estimated memory that the whole state uses.</summary>
-    public long TotalBytes { get; private set; }
+    public long TotalUsedBytes { get; private set; }
 
     /// <summary>The largest <see cref="GetFractionUsed"/> among all resources.</summary>
     public double MaxFractionUsed
@@ -64,7 +64,7 @@ public sealed class QuotaTable : IStateFeature
             QuotaResource.Responses => GetTableLimit(_limits.MaxStoredResponses, percent: 14),
             QuotaResource.Topics => GetTableLimit(_limits.MaxTopics, percent: 6),
             QuotaResource.Consumers => GetTableLimit(_limits.MaxTopics, percent: 1),
-            QuotaResource.Messages => new QuotaUsage(0, _current.TopicBytes),
+            QuotaResource.Messages => new QuotaUsage(0, _currentQuotas.MaxTopicBytes),
             _ => throw new UnreachableException(),
         };
 
@@ -128,7 +128,7 @@ public sealed class QuotaTable : IStateFeature
     internal void Charge(QuotaResource resource, ulong owner, QuotaUsage usage)
     {
         _totalUsage[(int)resource] = _totalUsage[(int)resource].Plus(usage);
-        TotalBytes += usage.Bytes;
+        TotalUsedBytes += usage.Bytes;
         if (owner == 0)
         {
             return;
@@ -149,11 +149,11 @@ public sealed class QuotaTable : IStateFeature
     internal void Refund(QuotaResource resource, ulong owner, QuotaUsage usage) =>
         Charge(resource, owner, default(QuotaUsage).Minus(usage));
 
-    CommandResult IStateFeature.Execute(in EncodedCommand command, CommandContext context)
+    CommandResult IStateFeature.ExecuteCommand(in EncodedCommand command, CommandContext context)
     {
         var fields = command.FieldReader;
         var set = SetQuotasCommand.Read(ref fields);
-        _contentHash.Replace(ref _current, set.OnlyIfLower ? Quotas.Min(_current, set.Quotas) : set.Quotas);
+        _contentHash.Replace(ref _currentQuotas, set.OnlyIfLower ? Quotas.Min(_currentQuotas, set.Quotas) : set.Quotas);
         return CommandResult.FromStatus(CommandStatus.Ok);
     }
 
@@ -165,9 +165,10 @@ public sealed class QuotaTable : IStateFeature
         return false;
     }
 
-    void IStateFeature.Capture(ICollection<ISnapshotSection> sections) => sections.Add(new SnapshotSection(_current));
+    void IStateFeature.CaptureSnapshot(ICollection<ISnapshotSection> sections) =>
+        sections.Add(new QuotasSnapshotSection(_currentQuotas));
 
-    bool? IStateFeature.TryLoad(
+    bool? IStateFeature.TryLoadSnapshotRecord(
         RecordKind kind,
         ref ByteReader fields,
         ReadOnlySpan<byte> record,
@@ -179,7 +180,7 @@ public sealed class QuotaTable : IStateFeature
             return null;
         }
 
-        _contentHash.Replace(ref _current, Quotas.Read(ref fields));
+        _contentHash.Replace(ref _currentQuotas, Quotas.Read(ref fields));
         return !fields.HasFailed;
     }
 
@@ -202,9 +203,10 @@ public sealed class QuotaTable : IStateFeature
             _ => throw new UnreachableException(),
         };
 
-    private QuotaUsage GetTableLimit(int count, int percent) => new(count, _current.TableBytes * percent / 100);
+    private QuotaUsage GetTableLimit(int count, int percent) =>
+        new(count, _currentQuotas.MaxTableBytes * percent / 100);
 
-    private sealed class SnapshotSection(Quotas quotas) : ISnapshotSection
+    private sealed class QuotasSnapshotSection(Quotas quotas) : ISnapshotSection
     {
         public RecordKind Kind => RecordKind.Quotas;
 

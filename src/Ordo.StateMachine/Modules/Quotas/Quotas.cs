@@ -4,41 +4,41 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>How much memory the replicated state may use. Every member holds the whole state in memory.</summary>
-/// <param name="TopicBytes">The bytes that the messages and checkpoints of all topics may use together.</param>
-/// <param name="TableBytes">The bytes that everything else may use: sequences, keys, registers and so on.</param>
-public readonly record struct Quotas(long TopicBytes, long TableBytes) : IStateRecord
+/// <param name="MaxTopicBytes">The bytes that the messages and checkpoints of all topics may use together.</param>
+/// <param name="MaxTableBytes">The bytes that everything else may use: sequences, keys, registers and so on.</param>
+public readonly record struct Quotas(long MaxTopicBytes, long MaxTableBytes) : IStateRecord
 {
     private const long MiB = 1024 * 1024;
 
     /// <summary>The memory that a member needs regardless of its state: the runtime, connections and buffers.</summary>
-    private const long BaselineBytes = 96 * MiB;
+    private const long BaselineMemoryBytes = 96 * MiB;
 
     /// <summary>
     /// A member can hold the state three times: the state itself, the log since the last snapshot, and a snapshot that
     /// it is writing or receiving. The fourth share is headroom for the garbage collector.
     /// </summary>
-    private const int CopiesOfState = 4;
+    private const int MemoryToStateSizeRatio = 4;
 
     /// <summary>The quotas of a cluster whose members all have enough memory and default settings.</summary>
     /// <remarks>With these, the tables reach the counts in <see cref="StateLimits"/> with typical records.</remarks>
-    public static Quotas Default { get; } = new(TopicBytes: 256 * MiB, TableBytes: 640 * MiB);
+    public static Quotas Default { get; } = new(MaxTopicBytes: 256 * MiB, MaxTableBytes: 640 * MiB);
 
     /// <summary>Returns the largest quotas that a member can honor.</summary>
     /// <param name="memoryBytes">The size of the heap that the member may use.</param>
-    /// <param name="maxTopicBytes">The configured upper limit for <see cref="TopicBytes"/>.</param>
-    public static Quotas ForMemory(long memoryBytes, long maxTopicBytes)
+    /// <param name="maxTopicBytes">The configured upper limit for <see cref="MaxTopicBytes"/>.</param>
+    public static Quotas FromAvailableMemory(long memoryBytes, long maxTopicBytes)
     {
-        var stateBytes = Math.Max((memoryBytes - BaselineBytes) / CopiesOfState, 8 * MiB);
+        var stateBytes = Math.Max((memoryBytes - BaselineMemoryBytes) / MemoryToStateSizeRatio, 8 * MiB);
 
         // Topics get two fifths, because checkpoints may exceed their quota by a quarter, which makes it one half.
-        return new Quotas(Math.Min(maxTopicBytes, stateBytes / 5 * 2), Math.Min(Default.TableBytes, stateBytes / 2));
+        return new Quotas(Math.Min(maxTopicBytes, stateBytes / 5 * 2), Math.Min(Default.MaxTableBytes, stateBytes / 2));
     }
 
     /// <summary>Returns the smaller value of each quota.</summary>
     public static Quotas Min(Quotas first, Quotas second) =>
-        new(Math.Min(first.TopicBytes, second.TopicBytes), Math.Min(first.TableBytes, second.TableBytes));
+        new(Math.Min(first.MaxTopicBytes, second.MaxTopicBytes), Math.Min(first.MaxTableBytes, second.MaxTableBytes));
 
-    /// <summary>Reads what <see cref="Write"/> wrote. The reader fails if a quota is out of range.</summary>
+    /// <summary>Reads what <see cref="WriteFields"/> wrote. The reader fails if a quota is out of range.</summary>
     public static Quotas Read(scoped ref ByteReader reader)
     {
         var quotas = new Quotas((long)reader.ReadVarUInt64(), (long)reader.ReadVarUInt64());
@@ -50,19 +50,19 @@ public readonly record struct Quotas(long TopicBytes, long TableBytes) : IStateR
         return quotas;
     }
 
-    public void Write(ByteWriter writer)
+    public void WriteFields(ByteWriter writer)
     {
-        writer.WriteVarUInt64((ulong)TopicBytes);
-        writer.WriteVarUInt64((ulong)TableBytes);
+        writer.WriteVarUInt64((ulong)MaxTopicBytes);
+        writer.WriteVarUInt64((ulong)MaxTableBytes);
     }
 
     /// <summary>The upper bound of 1 TiB keeps all percentages of a quota far from overflow.</summary>
-    internal bool IsValid => TopicBytes is >= 0 and <= MiB * MiB && TableBytes is >= 0 and <= MiB * MiB;
+    internal bool IsValid => MaxTopicBytes is >= 0 and <= MiB * MiB && MaxTableBytes is >= 0 and <= MiB * MiB;
 
     void IStateRecord.WriteTo(ByteWriter writer)
     {
         writer.WriteByte((byte)RecordKind.Quotas);
-        Write(writer);
+        WriteFields(writer);
     }
 }
 
@@ -76,7 +76,7 @@ public sealed record SetQuotasCommand(Quotas Quotas, bool OnlyIfLower = false) :
 
     internal override void WriteFields(ByteWriter writer)
     {
-        Quotas.Write(writer);
+        Quotas.WriteFields(writer);
         writer.WriteBool(OnlyIfLower);
     }
 

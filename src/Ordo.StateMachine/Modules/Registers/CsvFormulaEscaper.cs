@@ -12,7 +12,7 @@ namespace Ordo.StateMachine;
 /// </remarks>
 public static class CsvFormulaEscaper
 {
-    private const char Prefix = '\'';
+    private const char EscapePrefix = '\'';
 
     /// <summary>The characters that start a formula, and the prefix itself, so that escaping can be undone.</summary>
     private const string EscapedChars = "=+-@'";
@@ -23,9 +23,9 @@ public static class CsvFormulaEscaper
         var escaped = new StringBuilder(text.Length);
         for (var i = 0; i < text.Length; i++)
         {
-            if (CanStartCell(text, i) && NeedsEscape(text.AsSpan(i)))
+            if (IsPossibleCellStart(text, i) && NeedsEscape(text.AsSpan(i)))
             {
-                escaped.Append(Prefix);
+                escaped.Append(EscapePrefix);
             }
 
             escaped.Append(text[i]);
@@ -40,7 +40,7 @@ public static class CsvFormulaEscaper
         var text = new StringBuilder(cell.Length);
         for (var i = 0; i < cell.Length; i++)
         {
-            var isInserted = cell[i] == Prefix && CanStartCell(cell, i) && NeedsEscape(cell.AsSpan(i + 1));
+            var isInserted = cell[i] == EscapePrefix && IsPossibleCellStart(cell, i) && NeedsEscape(cell.AsSpan(i + 1));
             if (!isInserted)
             {
                 text.Append(cell[i]);
@@ -50,7 +50,7 @@ public static class CsvFormulaEscaper
         return text.ToString();
     }
 
-    private static bool CanStartCell(string text, int index) =>
+    private static bool IsPossibleCellStart(string text, int index) =>
         index == 0 || text[index - 1] is ';' or '\t' or '\r' or '\n';
 
     /// <summary>A spreadsheet may drop leading white space and quotes before it looks for a formula.</summary>

@@ -16,24 +16,24 @@ public sealed class NumberFormat
     private const string AllowedFieldsText =
         "allowed: {id}, {id:00000}, {yyyy}, {yy}, {MM}, {dd}, {end:yyyy} and {end:yy}";
 
-    private static readonly Dictionary<string, Field> FieldsByName = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, FormatField> FieldsByName = new(StringComparer.Ordinal)
     {
-        ["yyyy"] = Field.Year,
-        ["yy"] = Field.ShortYear,
-        ["end:yyyy"] = Field.EndYear,
-        ["end:yy"] = Field.ShortEndYear,
-        ["MM"] = Field.Month,
-        ["dd"] = Field.Day,
+        ["yyyy"] = FormatField.Year,
+        ["yy"] = FormatField.ShortYear,
+        ["end:yyyy"] = FormatField.EndYear,
+        ["end:yy"] = FormatField.ShortEndYear,
+        ["MM"] = FormatField.Month,
+        ["dd"] = FormatField.Day,
     };
 
     private readonly PeriodRule _periodRule;
-    private readonly List<Segment> _prefix = [];
-    private readonly List<Segment> _suffix = [];
+    private readonly List<FormatSegment> _prefix = [];
+    private readonly List<FormatSegment> _suffix = [];
     private int _minDigits;
 
-    private NumberFormat(string text, PeriodRule rule) => (Text, _periodRule) = (text, rule);
+    private NumberFormat(string text, PeriodRule rule) => (Pattern, _periodRule) = (text, rule);
 
-    private enum Field
+    private enum FormatField
     {
         Literal,
         Year,
@@ -45,7 +45,7 @@ public sealed class NumberFormat
         Id,
     }
 
-    public string Text { get; }
+    public string Pattern { get; }
 
     /// <summary>
     /// What is wrong with a format, in one line; null when each number of each period gets a text of its own.
@@ -64,9 +64,9 @@ public sealed class NumberFormat
         var periodStart = _periodRule.GetPeriodStart(date);
         return new NumberTemplate(
             date,
-            Render(_prefix, date, periodStart),
+            RenderSegments(_prefix, date, periodStart),
             _minDigits,
-            Render(_suffix, date, periodStart)
+            RenderSegments(_suffix, date, periodStart)
         );
     }
 
@@ -75,7 +75,7 @@ public sealed class NumberFormat
     public bool TryParseNumber(string text, out DateOnly date, out long id)
     {
         (date, id) = (default, 0);
-        var (prefixLength, suffixLength) = (GetLength(_prefix), GetLength(_suffix));
+        var (prefixLength, suffixLength) = (GetSegmentsLength(_prefix), GetSegmentsLength(_suffix));
         var digits = text.Length - prefixLength - suffixLength;
         if (
             digits < 1
@@ -91,10 +91,10 @@ public sealed class NumberFormat
             return false;
         }
 
-        var values = new int[(int)Field.Id];
+        var values = new int[(int)FormatField.Id];
         return TryParseSegments(text.AsSpan(0, prefixLength), _prefix, values)
             && TryParseSegments(text.AsSpan(text.Length - suffixLength), _suffix, values)
-            && TryGetDate(values, out date);
+            && TryBuildDateFromFields(values, out date);
     }
 
     /// <summary>
@@ -104,12 +104,13 @@ public sealed class NumberFormat
     {
         for (var digits = _minDigits; digits <= MaxDigits + 1; digits++)
         {
-            var cells = GetCharacterCells(digits);
-            var otherDigits = cells.Count - other.GetLength(other._prefix) - other.GetLength(other._suffix);
+            var cells = GetCharacterLayout(digits);
+            var otherDigits =
+                cells.Count - other.GetSegmentsLength(other._prefix) - other.GetSegmentsLength(other._suffix);
             if (
                 otherDigits >= other._minDigits
                 && otherDigits <= MaxDigits + 1
-                && CanCellsCollide(cells, other.GetCharacterCells(otherDigits))
+                && CanLayoutsCollide(cells, other.GetCharacterLayout(otherDigits))
             )
             {
                 return true;
@@ -119,7 +120,7 @@ public sealed class NumberFormat
         return false;
     }
 
-    public override string ToString() => Text;
+    public override string ToString() => Pattern;
 
     private static (NumberFormat? Format, string? Error) ParseCore(string? text, PeriodRule rule)
     {
@@ -162,7 +163,7 @@ public sealed class NumberFormat
             var next = text.AsSpan(index).IndexOfAny('{', '}') is >= 0 and var found ? index + found : text.Length;
             if (next > index)
             {
-                segments.Add(new Segment(Field.Literal, text[index..next]));
+                segments.Add(new FormatSegment(FormatField.Literal, text[index..next]));
             }
 
             var end = next < text.Length && text[next] == '{' ? text.IndexOf('}', next) : -1;
@@ -196,7 +197,7 @@ public sealed class NumberFormat
             else if (FieldsByName.TryGetValue(name, out var field))
             {
                 segments.Add(
-                    new Segment(field, new string('0', name.EndsWith("yyyy", StringComparison.Ordinal) ? 4 : 2))
+                    new FormatSegment(field, new string('0', name.EndsWith("yyyy", StringComparison.Ordinal) ? 4 : 2))
                 );
             }
             else
@@ -213,7 +214,7 @@ public sealed class NumberFormat
     /// <summary>Numbers that start again need what tells their periods apart.</summary>
     private string? ValidatePeriodFields()
     {
-        if (_periodRule.YearStart != 101 && (HasField(Field.Month) || HasField(Field.Day)))
+        if (_periodRule.YearStartMonthDay != 101 && (HasField(FormatField.Month) || HasField(FormatField.Day)))
         {
             return "{MM} and {dd} cannot stand beside a year that does not begin on 01-01: together they would be no date.";
         }
@@ -221,28 +222,28 @@ public sealed class NumberFormat
         var missingField =
             _periodRule.Kind == PeriodKind.None ? null
             : !(
-                HasField(Field.Year)
-                || HasField(Field.ShortYear)
-                || HasField(Field.EndYear)
-                || HasField(Field.ShortEndYear)
+                HasField(FormatField.Year)
+                || HasField(FormatField.ShortYear)
+                || HasField(FormatField.EndYear)
+                || HasField(FormatField.ShortEndYear)
             )
                 ? "{yyyy}"
-            : _periodRule.Kind >= PeriodKind.Month && !HasField(Field.Month) ? "{MM}"
-            : _periodRule.Kind == PeriodKind.Day && !HasField(Field.Day) ? "{dd}"
+            : _periodRule.Kind >= PeriodKind.Month && !HasField(FormatField.Month) ? "{MM}"
+            : _periodRule.Kind == PeriodKind.Day && !HasField(FormatField.Day) ? "{dd}"
             : null;
         return missingField is null
             ? null
             : $"Numbers that start again each {_periodRule.KindText} need {missingField} in their format: otherwise two would have the same text.";
     }
 
-    private bool HasField(Field field) => _prefix.Concat(_suffix).Any(segment => segment.Field == field);
+    private bool HasField(FormatField field) => _prefix.Concat(_suffix).Any(segment => segment.Field == field);
 
-    private int GetLength(List<Segment> segments) => segments.Sum(static segment => segment.Text.Length);
+    private int GetSegmentsLength(List<FormatSegment> segments) => segments.Sum(static segment => segment.Text.Length);
 
-    private string Render(List<Segment> segments, DateOnly date, DateOnly periodStart) =>
+    private string RenderSegments(List<FormatSegment> segments, DateOnly date, DateOnly periodStart) =>
         string.Concat(
             segments.Select(segment =>
-                segment.Field == Field.Literal
+                segment.Field == FormatField.Literal
                     ? segment.Text
                     : GetFieldValue(segment.Field, date, periodStart)
                         .ToString($"D{segment.Text.Length}", CultureInfo.InvariantCulture)
@@ -250,7 +251,7 @@ public sealed class NumberFormat
         );
 
     /// <summary>The year is that of the period, which may have begun in the year before the date's.</summary>
-    private int GetFieldValue(Field field, DateOnly date, DateOnly periodStart)
+    private int GetFieldValue(FormatField field, DateOnly date, DateOnly periodStart)
     {
         var (year, endYear) =
             _periodRule.Kind == PeriodKind.Year
@@ -258,23 +259,23 @@ public sealed class NumberFormat
                 : (date.Year, date.Year);
         return field switch
         {
-            Field.Year => year,
-            Field.ShortYear => year % 100,
-            Field.EndYear => endYear,
-            Field.ShortEndYear => endYear % 100,
-            Field.Month => date.Month,
+            FormatField.Year => year,
+            FormatField.ShortYear => year % 100,
+            FormatField.EndYear => endYear,
+            FormatField.ShortEndYear => endYear % 100,
+            FormatField.Month => date.Month,
             _ => date.Day,
         };
     }
 
-    private static bool TryParseSegments(ReadOnlySpan<char> text, List<Segment> segments, int[] values)
+    private static bool TryParseSegments(ReadOnlySpan<char> text, List<FormatSegment> segments, int[] values)
     {
         foreach (var segment in segments)
         {
             var slice = text[..segment.Text.Length];
             text = text[segment.Text.Length..];
             if (
-                segment.Field == Field.Literal
+                segment.Field == FormatField.Literal
                     ? !slice.SequenceEqual(segment.Text)
                     : !int.TryParse(
                         slice,
@@ -291,22 +292,23 @@ public sealed class NumberFormat
         return true;
     }
 
-    private bool TryGetDate(int[] values, out DateOnly date)
+    private bool TryBuildDateFromFields(int[] values, out DateOnly date)
     {
         const int century = 2000;
-        var endYearOffset = _periodRule.Kind == PeriodKind.Year && _periodRule.YearStart != 101 ? 1 : 0; // How far the year of its end is from that of its begin.
+        var endYearOffset = _periodRule.Kind == PeriodKind.Year && _periodRule.YearStartMonthDay != 101 ? 1 : 0; // How far the year of its end is from that of its begin.
         var year =
-            HasField(Field.Year) ? values[(int)Field.Year]
-            : HasField(Field.ShortYear) ? century + values[(int)Field.ShortYear]
-            : HasField(Field.EndYear) ? values[(int)Field.EndYear] - endYearOffset
-            : HasField(Field.ShortEndYear) ? century + ((values[(int)Field.ShortEndYear] + 100 - endYearOffset) % 100)
+            HasField(FormatField.Year) ? values[(int)FormatField.Year]
+            : HasField(FormatField.ShortYear) ? century + values[(int)FormatField.ShortYear]
+            : HasField(FormatField.EndYear) ? values[(int)FormatField.EndYear] - endYearOffset
+            : HasField(FormatField.ShortEndYear)
+                ? century + ((values[(int)FormatField.ShortEndYear] + 100 - endYearOffset) % 100)
             : PeriodRule.MinDate.Year;
         var (month, day) =
             endYearOffset > 0
-                ? (_periodRule.YearStart / 100, _periodRule.YearStart % 100)
+                ? (_periodRule.YearStartMonthDay / 100, _periodRule.YearStartMonthDay % 100)
                 : (
-                    HasField(Field.Month) ? values[(int)Field.Month] : 1,
-                    HasField(Field.Day) ? values[(int)Field.Day] : 1
+                    HasField(FormatField.Month) ? values[(int)FormatField.Month] : 1,
+                    HasField(FormatField.Day) ? values[(int)FormatField.Day] : 1
                 );
         return PeriodRule.TryParseDate($"{year:D4}-{month:D2}-{day:D2}", out date)
             && date.Year >= PeriodRule.MinDate.Year - 1
@@ -316,13 +318,17 @@ public sealed class NumberFormat
     /// <summary>
     /// The characters of a text whose id has so many digits: each a literal, or a digit of some field.
     /// </summary>
-    private List<(Field Field, int Value)> GetCharacterCells(int digits)
+    private List<(FormatField Field, int Value)> GetCharacterLayout(int digits)
     {
-        var cells = new List<(Field, int)>();
-        foreach (var segment in _prefix.Append(new Segment(Field.Id, new string('0', digits))).Concat(_suffix))
+        var cells = new List<(FormatField, int)>();
+        foreach (
+            var segment in _prefix.Append(new FormatSegment(FormatField.Id, new string('0', digits))).Concat(_suffix)
+        )
         {
             cells.AddRange(
-                segment.Text.Select((letter, index) => (segment.Field, segment.Field == Field.Literal ? letter : index))
+                segment.Text.Select(
+                    (letter, index) => (segment.Field, segment.Field == FormatField.Literal ? letter : index)
+                )
             );
         }
 
@@ -330,16 +336,19 @@ public sealed class NumberFormat
     }
 
     /// <summary>Whether two texts of one length can be equal although they are of different periods.</summary>
-    private bool CanCellsCollide(List<(Field Field, int Value)> cells, List<(Field Field, int Value)> otherCells)
+    private bool CanLayoutsCollide(
+        List<(FormatField Field, int Value)> cells,
+        List<(FormatField Field, int Value)> otherCells
+    )
     {
-        var alignedFields = new HashSet<Field>();
+        var alignedFields = new HashSet<FormatField>();
         foreach (var (cell, other) in cells.Zip(otherCells))
         {
             var differs = (cell.Field, other.Field) switch
             {
-                (Field.Literal, Field.Literal) => cell.Value != other.Value,
-                (Field.Literal, _) => !char.IsAsciiDigit((char)cell.Value),
-                (_, Field.Literal) => !char.IsAsciiDigit((char)other.Value),
+                (FormatField.Literal, FormatField.Literal) => cell.Value != other.Value,
+                (FormatField.Literal, _) => !char.IsAsciiDigit((char)cell.Value),
+                (_, FormatField.Literal) => !char.IsAsciiDigit((char)other.Value),
                 _ => false,
             };
             if (differs)
@@ -354,13 +363,18 @@ public sealed class NumberFormat
         }
 
         // Fields that stand in the same place say the same in both, and the periods would be one.
-        var sameYear = alignedFields.Overlaps([Field.Year, Field.ShortYear, Field.EndYear, Field.ShortEndYear]);
+        var sameYear = alignedFields.Overlaps([
+            FormatField.Year,
+            FormatField.ShortYear,
+            FormatField.EndYear,
+            FormatField.ShortEndYear,
+        ]);
         return !(
             sameYear
-            && (_periodRule.Kind < PeriodKind.Month || alignedFields.Contains(Field.Month))
-            && (_periodRule.Kind < PeriodKind.Day || alignedFields.Contains(Field.Day))
+            && (_periodRule.Kind < PeriodKind.Month || alignedFields.Contains(FormatField.Month))
+            && (_periodRule.Kind < PeriodKind.Day || alignedFields.Contains(FormatField.Day))
         );
     }
 
-    private readonly record struct Segment(Field Field, string Text);
+    private readonly record struct FormatSegment(FormatField Field, string Text);
 }

@@ -10,20 +10,20 @@ namespace Ordo.StateMachine;
 /// </summary>
 public sealed record NumberTemplate(DateOnly Date, string Prefix, int MinDigits, string Suffix)
 {
-    private const string Zeros = "000000000000000000";
+    private const string ZeroPadding = "000000000000000000";
 
     /// <summary>The date as answers have it, such as 2026-12-31.</summary>
     public string DateText { get; } = Date.ToString("O", CultureInfo.InvariantCulture);
 
     public string Format(long id)
     {
-        Span<char> number = stackalloc char[Zeros.Length + 1];
+        Span<char> number = stackalloc char[ZeroPadding.Length + 1];
         id.TryFormat(number, out var length, provider: CultureInfo.InvariantCulture);
-        return string.Concat(Prefix, Zeros.AsSpan(0, Math.Max(0, MinDigits - length)), number[..length], Suffix);
+        return string.Concat(Prefix, ZeroPadding.AsSpan(0, Math.Max(0, MinDigits - length)), number[..length], Suffix);
     }
 
     /// <summary>Several numbers, with a line each: no format has an end of line.</summary>
-    public string FormatLines(long first, long last) =>
+    public string FormatRangeAsLines(long first, long last) =>
         first == last ? Format(first) : string.Join('\n', FormatRange(first, last));
 
     public IEnumerable<string> FormatRange(long first, long last)

@@ -7,7 +7,7 @@ namespace Ordo.StateMachine;
 /// <summary>One period of a register in memory. Only <see cref="Register"/> changes it.</summary>
 internal sealed class Period(PeriodRow row)
 {
-    private const int MinBlockBytes = 64; // Numbers that start again each day have many periods with a few.
+    private const int MinRecordLogBlockBytes = 64; // Numbers that start again each day have many periods with a few.
 
     private (NumberFormat Format, NumberTemplate Template)? _cachedTemplate;
 
@@ -15,21 +15,24 @@ internal sealed class Period(PeriodRow row)
     public PeriodRow Row = row;
 
     /// <summary>All numbers that were given and are not archived.</summary>
-    public RecordLog Numbers { get; } = new(MinBlockBytes);
+    public RecordLog IssuedNumbers { get; } = new(MinRecordLogBlockBytes);
 
     /// <summary>Those that are void, by id.</summary>
     public List<VoidedNumberRow> VoidedNumbers { get; } = [];
 
     /// <summary>What the hashes of its numbers begin with, so that a number counts for this period only.</summary>
     public ulong HashSeed { get; } =
-        Hash64.Compute(BitConverter.GetBytes(row.PeriodStart.DayNumber), IdempotencyKeyTable.ComputeHashSeed(row.Name));
+        Hash64.Compute(
+            BitConverter.GetBytes(row.PeriodStart.DayNumber),
+            IdempotencyKeyTable.ComputeHashSeed(row.RegisterName)
+        );
 
     /// <summary>Returns how the numbers of a date are printed. The most recent result is cached.</summary>
     /// <remarks>
     /// Reads also fill the cache, and it is not part of a snapshot, so its content differs between members. It must
     /// therefore be keyed by every input of the result.
     /// </remarks>
-    public NumberTemplate GetTemplate(DateOnly date, NumberFormat format)
+    public NumberTemplate GetNumberTemplate(DateOnly date, NumberFormat format)
     {
         if (_cachedTemplate is { } cached && cached.Template.Date == date && ReferenceEquals(cached.Format, format))
         {
@@ -46,7 +49,7 @@ internal sealed class Period(PeriodRow row)
     {
         var isRetained = id >= Row.FirstRetainedId && id <= Row.LastId;
         number = isRetained
-            ? IssuedNumberRow.Read(Numbers[Numbers.FirstOffset + (id - Row.FirstRetainedId)].Span)
+            ? IssuedNumberRow.Read(IssuedNumbers[IssuedNumbers.FirstOffset + (id - Row.FirstRetainedId)].Span)
             : default;
         return isRetained;
     }

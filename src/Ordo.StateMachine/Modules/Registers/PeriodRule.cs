@@ -20,8 +20,8 @@ public enum PeriodKind
 }
 
 /// <summary>Which dates are numbered together. A period is known by its first day, and to people by its name.</summary>
-/// <param name="YearStart">Month × 100 + day; 101 unless years begin on another day.</param>
-public readonly record struct PeriodRule(PeriodKind Kind, int YearStart = 101)
+/// <param name="YearStartMonthDay">Month × 100 + day; 101 unless years begin on another day.</param>
+public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay = 101)
 {
     /// <summary>Dates are from here on, so that two digits name a year.</summary>
     public static readonly DateOnly MinDate = new(2001, 1, 1);
@@ -39,7 +39,7 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStart = 101)
     public string? KindText => Kind == PeriodKind.None ? null : Kind.ToString().ToLowerInvariant();
 
     /// <summary>The begin of a year, such as 07-01.</summary>
-    public string YearStartText => $"{YearStart / 100:00}-{YearStart % 100:00}";
+    public string YearStartText => $"{YearStartMonthDay / 100:00}-{YearStartMonthDay % 100:00}";
 
     /// <summary>Reads what people and programs say. What is no period, or no begin of a year, becomes a rule that its
     /// own check refuses.</summary>
@@ -66,13 +66,13 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStart = 101)
     /// <summary>What is wrong, in one line; null when nothing is.</summary>
     public string? Validate()
     {
-        var (month, day) = (YearStart / 100, YearStart % 100);
+        var (month, day) = (YearStartMonthDay / 100, YearStartMonthDay % 100);
         return Kind is < PeriodKind.None or > PeriodKind.Day ? "A period must be year, month or day."
-            : YearStart == 229
+            : YearStartMonthDay == 229
                 ? "A year cannot begin on the 29th of February, which most years do not have. Take 03-01 or 02-28."
             : !TryParseDate($"2001-{month:D2}-{day:D2}", out _)
                 ? "The begin of a year must be a month and a day, such as 07-01."
-            : YearStart != JanuaryFirst && Kind != PeriodKind.Year
+            : YearStartMonthDay != JanuaryFirst && Kind != PeriodKind.Year
                 ? "Only numbers that start again each year can have a begin of the year."
             : null;
     }
@@ -93,7 +93,7 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStart = 101)
             PeriodKind.Day => date,
             PeriodKind.Month => new DateOnly(date.Year, date.Month, 1),
             PeriodKind.Year => GetYearStartDate(
-                ((date.Month * 100) + date.Day) >= YearStart ? date.Year : date.Year - 1
+                ((date.Month * 100) + date.Day) >= YearStartMonthDay ? date.Year : date.Year - 1
             ),
             _ => default,
         };
@@ -141,5 +141,5 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStart = 101)
         return true;
     }
 
-    internal DateOnly GetYearStartDate(int year) => new(year, YearStart / 100, YearStart % 100);
+    internal DateOnly GetYearStartDate(int year) => new(year, YearStartMonthDay / 100, YearStartMonthDay % 100);
 }

@@ -14,7 +14,7 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
 {
     private readonly ByteWriter _scratch = new();
     private readonly SortedList<DateOnly, Period> _periods = [];
-    private readonly List<FormatRow> _formats = [];
+    private readonly List<NumberFormatRow> _formats = [];
     private readonly List<NumberFormat> _parsedFormats = []; // The formats, read.
 
     public RegisterRow Row { get; } = row;
@@ -28,10 +28,10 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
         ?? _periods.Values.LastOrDefault();
 
     /// <summary>The formats, each from its period on.</summary>
-    public IReadOnlyList<FormatRow> Formats => _formats;
+    public IReadOnlyList<NumberFormatRow> Formats => _formats;
 
     /// <summary>How many numbers it holds.</summary>
-    public int NumberCount => _periods.Values.Sum(static period => period.Numbers.Count);
+    public int RetainedNumberCount => _periods.Values.Sum(static period => period.IssuedNumbers.Count);
 
     /// <summary>
     /// How many numbers were ever archived, modulo 2^64. A paged read compares it to detect an archive between pages.
@@ -46,7 +46,7 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
     public NumberFormat GetFormat(DateOnly periodStart)
     {
         var index = _formats.Count - 1;
-        while (index > 0 && _formats[index].FromPeriod > periodStart)
+        while (index > 0 && _formats[index].EffectiveFromPeriod > periodStart)
         {
             index--;
         }
@@ -54,11 +54,11 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
         return _parsedFormats[index];
     }
 
-    public NumberTemplate GetTemplate(DateOnly date)
+    public NumberTemplate GetNumberTemplate(DateOnly date)
     {
         var periodStart = Row.Rule.GetPeriodStart(date);
         return FindPeriod(periodStart) is { } period
-            ? period.GetTemplate(date, GetFormat(periodStart))
+            ? period.GetNumberTemplate(date, GetFormat(periodStart))
             : GetFormat(periodStart).GetTemplate(date);
     }
 
@@ -66,7 +66,7 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
     public Period OpenPeriod(DateOnly periodStart, CommandContext context, long? startId = null) =>
         AddPeriod(
             new PeriodRow(
-                Row.Name,
+                Row.RegisterName,
                 periodStart,
                 startId ?? start,
                 startId ?? start,
@@ -84,7 +84,7 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
         var added = new Period(period);
         _periods.Add(period.PeriodStart, added);
         contentHash.Add(period);
-        quotas.Charge(QuotaResource.Registers, period.OwnerId, MemoryFootprint.ForPeriod(Row.Name.Length));
+        quotas.Charge(QuotaResource.Registers, period.OwnerId, MemoryFootprint.ForPeriod(Row.RegisterName.Length));
         return added;
     }
 
@@ -105,12 +105,12 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
     /// <summary>
     /// Has numbers printed in another way from a period on; formats that would have come later are forgotten.
     /// </summary>
-    public void SetFormat(FormatRow next)
+    public void SetFormat(NumberFormatRow next)
     {
-        while (_formats.Count > 0 && _formats[^1].FromPeriod >= next.FromPeriod)
+        while (_formats.Count > 0 && _formats[^1].EffectiveFromPeriod >= next.EffectiveFromPeriod)
         {
             contentHash.Remove(_formats[^1]);
-            quotas.Refund(QuotaResource.Registers, _formats[^1].OwnerId, GetFootprint(_formats[^1]));
+            quotas.Refund(QuotaResource.Registers, _formats[^1].OwnerId, GetMemoryFootprint(_formats[^1]));
             _formats.RemoveAt(_formats.Count - 1);
             _parsedFormats.RemoveAt(_parsedFormats.Count - 1);
         }
@@ -118,16 +118,16 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
         _formats.Add(next);
         _parsedFormats.Add(NumberFormat.Parse(next.Format, Row.Rule));
         contentHash.Add(next);
-        quotas.Charge(QuotaResource.Registers, next.OwnerId, GetFootprint(next));
+        quotas.Charge(QuotaResource.Registers, next.OwnerId, GetMemoryFootprint(next));
     }
 
     /// <summary>Whether numbers of another format could look like some that were given.</summary>
-    public bool CanCollideWith(string format)
+    public bool CanFormatCollideWithIssuedNumbers(string format)
     {
         var (next, unusedFrom) = (NumberFormat.Parse(format, Row.Rule), NextUnusedPeriodStart);
         return _formats
             .Zip(_parsedFormats)
-            .Any(pair => pair.First.FromPeriod < unusedFrom && next.CanCollideWith(pair.Second));
+            .Any(pair => pair.First.EffectiveFromPeriod < unusedFrom && next.CanCollideWith(pair.Second));
     }
 
     /// <summary>Gives the next numbers of a period, which has as many, to documents of one date.</summary>
@@ -151,13 +151,13 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
             period.Row with
             {
                 LastId = period.Row.LastId + count,
-                LastDate = date > period.Row.LastDate ? date : period.Row.LastDate,
+                LastIssuedDate = date > period.Row.LastIssuedDate ? date : period.Row.LastIssuedDate,
             }
         );
     }
 
     /// <summary>A period without numbers goes on above one, as if all up to there were archived.</summary>
-    public void SkipTo(Period period, long id)
+    public void SkipToId(Period period, long id)
     {
         if (id > period.Row.LastId)
         {
@@ -169,12 +169,12 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
     public void AddNumber(Period period, ReadOnlySpan<byte> record)
     {
         contentHash.Add(ContentHash.Compute(record, period.HashSeed));
-        period.Numbers.Add(record);
+        period.IssuedNumbers.Add(record);
         var number = IssuedNumberRow.Read(record);
         quotas.Charge(
             QuotaResource.Registers,
             number.OwnerId,
-            MemoryFootprint.ForNumbers(1, number.IdempotencyKey.Length)
+            MemoryFootprint.ForIssuedNumbers(1, number.IdempotencyKey.Length)
         );
     }
 
@@ -182,13 +182,13 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
     {
         period.VoidedNumbers.Insert(~period.FindVoidedIndex(voidRow.Id), voidRow);
         contentHash.Add(voidRow);
-        quotas.Charge(QuotaResource.Registers, voidRow.OwnerId, GetFootprint(voidRow));
+        quotas.Charge(QuotaResource.Registers, voidRow.OwnerId, GetMemoryFootprint(voidRow));
     }
 
     /// <summary>
     /// A void number is nobody's predecessor: a date that was mistyped holds up none that comes later.
     /// </summary>
-    public void RecomputeLastDate(Period period)
+    public void RecomputeLastIssuedDate(Period period)
     {
         var last = period.Row.LastId;
         while (last >= period.Row.FirstRetainedId && period.FindVoidedIndex(last) >= 0)
@@ -198,37 +198,38 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
 
         if (period.TryFindNumber(last, out var number))
         {
-            contentHash.Replace(ref period.Row, period.Row with { LastDate = number.Date });
+            contentHash.Replace(ref period.Row, period.Row with { LastIssuedDate = number.Date });
         }
         else if (last < period.Row.StartId)
         {
-            contentHash.Replace(ref period.Row, period.Row with { LastDate = default });
+            contentHash.Replace(ref period.Row, period.Row with { LastIssuedDate = default });
         }
     }
 
-    public void SetClosed(Period period, long closedAtMs) =>
+    public void SetPeriodClosedAt(Period period, long closedAtMs) =>
         contentHash.Replace(ref period.Row, period.Row with { ClosedAtMs = closedAtMs });
 
     /// <summary>
     /// Removes the first numbers of a period, those given up to a position, and gives how many that were.
     /// </summary>
-    public int Archive(Period period, ulong maxPosition)
+    public int RemoveArchivedNumbers(Period period, ulong maxPosition)
     {
         var firstRetainedId = period.Row.FirstRetainedId;
         while (
             firstRetainedId <= period.Row.LastId
-            && IssuedNumberRow.Read(period.Numbers[period.Numbers.FirstOffset].Span).Position <= maxPosition
+            && IssuedNumberRow.Read(period.IssuedNumbers[period.IssuedNumbers.FirstOffset].Span).LogPosition
+                <= maxPosition
         )
         {
-            var record = period.Numbers[period.Numbers.FirstOffset].Span;
+            var record = period.IssuedNumbers[period.IssuedNumbers.FirstOffset].Span;
             var number = IssuedNumberRow.Read(record);
             contentHash.Remove(ContentHash.Compute(record, period.HashSeed));
             quotas.Refund(
                 QuotaResource.Registers,
                 number.OwnerId,
-                MemoryFootprint.ForNumbers(1, number.IdempotencyKey.Length)
+                MemoryFootprint.ForIssuedNumbers(1, number.IdempotencyKey.Length)
             );
-            period.Numbers.RemoveFirst();
+            period.IssuedNumbers.RemoveFirst();
             firstRetainedId++;
         }
 
@@ -242,7 +243,7 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
         foreach (var voidRow in voids)
         {
             contentHash.Remove(voidRow);
-            quotas.Refund(QuotaResource.Registers, voidRow.OwnerId, GetFootprint(voidRow));
+            quotas.Refund(QuotaResource.Registers, voidRow.OwnerId, GetMemoryFootprint(voidRow));
         }
 
         period.VoidedNumbers.RemoveRange(0, voids.Count);
@@ -256,24 +257,28 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
         foreach (var period in _periods.Values)
         {
             contentHash.Remove(period.Row);
-            quotas.Refund(QuotaResource.Registers, period.Row.OwnerId, MemoryFootprint.ForPeriod(Row.Name.Length));
+            quotas.Refund(
+                QuotaResource.Registers,
+                period.Row.OwnerId,
+                MemoryFootprint.ForPeriod(Row.RegisterName.Length)
+            );
         }
 
         foreach (var format in _formats)
         {
             contentHash.Remove(format);
-            quotas.Refund(QuotaResource.Registers, format.OwnerId, GetFootprint(format));
+            quotas.Refund(QuotaResource.Registers, format.OwnerId, GetMemoryFootprint(format));
         }
 
         contentHash.Remove(Row);
-        quotas.Refund(QuotaResource.Registers, owner, MemoryFootprint.ForRegister(Row.Name.Length));
+        quotas.Refund(QuotaResource.Registers, owner, MemoryFootprint.ForRegister(Row.RegisterName.Length));
     }
 
-    private static QuotaUsage GetFootprint(FormatRow format) =>
-        MemoryFootprint.ForFormat(format.Name.Length, format.Format.Length);
+    private static QuotaUsage GetMemoryFootprint(NumberFormatRow format) =>
+        MemoryFootprint.ForNumberFormat(format.RegisterName.Length, format.Format.Length);
 
-    private static QuotaUsage GetFootprint(VoidedNumberRow voidRow) =>
-        MemoryFootprint.ForVoidedNumber(voidRow.Name.Length, voidRow.Reason.Length);
+    private static QuotaUsage GetMemoryFootprint(VoidedNumberRow voidRow) =>
+        MemoryFootprint.ForVoidedNumber(voidRow.RegisterName.Length, voidRow.Reason.Length);
 
     /// <summary>Reads a number as it is printed, and a date whose documents have such numbers.</summary>
     public bool TryParseNumber(string text, out DateOnly date, out long id)
@@ -299,7 +304,7 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
         if (
             TryParseNumber(number, out var date, out id)
             && FindPeriod(Row.Rule.GetPeriodStart(date)) is { } parsedPeriod
-            && (!parsedPeriod.TryFindNumber(id, out var row) || GetTemplate(row.Date).Format(id) == number)
+            && (!parsedPeriod.TryFindNumber(id, out var row) || GetNumberTemplate(row.Date).Format(id) == number)
         )
         {
             period = parsedPeriod;

@@ -10,9 +10,9 @@ namespace Ordo.StateMachine;
 public abstract record RegisterCommand(string Name) : Command
 {
     /// <summary>The most numbers that one command may take: each has a line of its own.</summary>
-    public const int MaxCount = 1000;
+    public const int MaxNumbersPerCommand = 1000;
 
-    private const int MaxReasonLength = 500;
+    private const int MaxVoidReasonLength = 500;
 
     /// <summary>Reads one of these commands but for <see cref="IssueNumbersCommand"/>, which is read in place.</summary>
     internal static RegisterCommand Read(CommandKind kind, scoped ref ByteReader reader)
@@ -37,12 +37,12 @@ public abstract record RegisterCommand(string Name) : Command
 
     internal override void WriteFields(ByteWriter writer) => writer.WriteString(Name);
 
-    private protected static string? ValidateReason(string? reason) =>
-        reason is { Length: > 0 and <= MaxReasonLength }
+    private protected static string? ValidateVoidReason(string? reason) =>
+        reason is { Length: > 0 and <= MaxVoidReasonLength }
         && !string.IsNullOrWhiteSpace(reason)
         && !reason.Any(char.IsControl)
             ? null
-            : $"A reason must be 1 to {MaxReasonLength} characters on one line.";
+            : $"A reason must be 1 to {MaxVoidReasonLength} characters on one line.";
 }
 
 /// <summary>Creates a sequence with a register; the same again changes nothing.</summary>
@@ -81,7 +81,7 @@ public sealed record CreateRegisterCommand(
         base.WriteFields(writer);
         writer.WriteString(Format);
         writer.WriteByte((byte)Rule.Kind);
-        writer.WriteVarUInt64((ulong)Rule.YearStart);
+        writer.WriteVarUInt64((ulong)Rule.YearStartMonthDay);
         writer.WriteBool(IsChronological);
         writer.WriteVarUInt64((ulong)Start);
         writer.WriteVarUInt64((ulong)(KeyRetentionMs ?? 0));
@@ -156,7 +156,11 @@ public sealed record IssueNumbersCommand(string Name, DateOnly Date, int Count =
     public override string? Validate() =>
         SequenceName.Validate(Name)
         ?? PeriodRule.ValidateDate(Date)
-        ?? (Count is >= 1 and <= MaxCount ? null : $"A count must be 1 to {MaxCount} where each number has a text.")
+        ?? (
+            Count is >= 1 and <= MaxNumbersPerCommand
+                ? null
+                : $"A count must be 1 to {MaxNumbersPerCommand} where each number has a text."
+        )
         ?? (IdempotencyKey is null ? null : IdempotencyKeyRules.Validate(IdempotencyKey));
 
     internal override void WriteFields(ByteWriter writer)
@@ -181,7 +185,7 @@ public sealed record VoidNumberCommand(string Name, string Number, string Reason
                 ? null
                 : "Say which number it is, such as INV-2026-00017."
         )
-        ?? ValidateReason(Reason);
+        ?? ValidateVoidReason(Reason);
 
     internal override void WriteFields(ByteWriter writer)
     {
@@ -229,7 +233,7 @@ public sealed record ArchiveNumbersCommand(string Name, string Period, ulong Pos
 }
 
 /// <summary>The fields of an <see cref="IssueNumbersCommand"/>, read in place.</summary>
-internal ref struct IssueCommandFields
+internal ref struct IssueNumbersCommandFields
 {
     public ReadOnlySpan<byte> Name { get; private set; }
 
@@ -239,13 +243,13 @@ internal ref struct IssueCommandFields
 
     public ReadOnlySpan<byte> IdempotencyKey { get; private set; }
 
-    public static IssueCommandFields Read(scoped ref ByteReader reader)
+    public static IssueNumbersCommandFields Read(scoped ref ByteReader reader)
     {
-        var request = new IssueCommandFields
+        var request = new IssueNumbersCommandFields
         {
             Name = reader.ReadLengthPrefixedBytes(),
-            Date = FormatRow.ReadDate(ref reader),
-            Count = reader.ReadBoundedInt32(RegisterCommand.MaxCount),
+            Date = NumberFormatRow.ReadDate(ref reader),
+            Count = reader.ReadBoundedInt32(RegisterCommand.MaxNumbersPerCommand),
             IdempotencyKey = reader.ReadLengthPrefixedBytes(),
         };
         if (

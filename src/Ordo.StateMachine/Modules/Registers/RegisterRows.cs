@@ -6,14 +6,14 @@ namespace Ordo.StateMachine;
 
 /// <summary>What holds for a register as long as it lives.</summary>
 /// <param name="IsChronological">Whether no number is dated before the one that came before it in its period.</param>
-internal readonly record struct RegisterRow(string Name, PeriodRule Rule, bool IsChronological) : IStateRecord
+internal readonly record struct RegisterRow(string RegisterName, PeriodRule Rule, bool IsChronological) : IStateRecord
 {
     public void WriteTo(ByteWriter writer)
     {
         writer.WriteByte((byte)RecordKind.Register);
-        writer.WriteString(Name);
+        writer.WriteString(RegisterName);
         writer.WriteByte((byte)Rule.Kind);
-        writer.WriteVarUInt64((ulong)Rule.YearStart);
+        writer.WriteVarUInt64((ulong)Rule.YearStartMonthDay);
         writer.WriteBool(IsChronological);
     }
 
@@ -34,18 +34,23 @@ internal readonly record struct RegisterRow(string Name, PeriodRule Rule, bool I
 }
 
 /// <summary>How numbers are printed from one period on, until the next format's.</summary>
-internal readonly record struct FormatRow(string Name, DateOnly FromPeriod, string Format, ulong OwnerId) : IStateRecord
+internal readonly record struct NumberFormatRow(
+    string RegisterName,
+    DateOnly EffectiveFromPeriod,
+    string Format,
+    ulong OwnerId
+) : IStateRecord
 {
     public void WriteTo(ByteWriter writer)
     {
         writer.WriteByte((byte)RecordKind.NumberFormat);
-        writer.WriteString(Name);
-        writer.WriteVarUInt64((ulong)FromPeriod.DayNumber);
+        writer.WriteString(RegisterName);
+        writer.WriteVarUInt64((ulong)EffectiveFromPeriod.DayNumber);
         writer.WriteString(Format);
         writer.WriteVarUInt64(OwnerId);
     }
 
-    public static FormatRow Read(ref ByteReader reader) =>
+    public static NumberFormatRow Read(ref ByteReader reader) =>
         new(reader.ReadString(), ReadDate(ref reader), reader.ReadString(), reader.ReadVarUInt64());
 
     internal static DateOnly ReadDate(ref ByteReader reader) =>
@@ -56,15 +61,15 @@ internal readonly record struct FormatRow(string Name, DateOnly FromPeriod, stri
 /// <param name="PeriodStart">Its first day.</param>
 /// <param name="FirstRetainedId">Numbers below this one are archived.</param>
 /// <param name="LastId">The number given last; one below the start when none was.</param>
-/// <param name="LastDate">What that one's document is dated.</param>
+/// <param name="LastIssuedDate">What that one's document is dated.</param>
 /// <param name="ClosedAtMs">The clock of the member that closed it, in unix milliseconds; 0 while it is open.</param>
 internal readonly record struct PeriodRow(
-    string Name,
+    string RegisterName,
     DateOnly PeriodStart,
     long StartId,
     long FirstRetainedId,
     long LastId,
-    DateOnly LastDate,
+    DateOnly LastIssuedDate,
     long ClosedAtMs
 ) : IStateRecord
 {
@@ -74,13 +79,13 @@ internal readonly record struct PeriodRow(
     public void WriteTo(ByteWriter writer)
     {
         writer.WriteByte((byte)RecordKind.Period);
-        writer.WriteByte((byte)Name.Length);
-        Encoding.ASCII.GetBytes(Name, writer.Reserve(Name.Length));
+        writer.WriteByte((byte)RegisterName.Length);
+        Encoding.ASCII.GetBytes(RegisterName, writer.AppendSpan(RegisterName.Length));
         writer.WriteUInt32((uint)PeriodStart.DayNumber);
         writer.WriteUInt64((ulong)StartId);
         writer.WriteUInt64((ulong)FirstRetainedId);
         writer.WriteUInt64((ulong)LastId);
-        writer.WriteUInt32((uint)LastDate.DayNumber);
+        writer.WriteUInt32((uint)LastIssuedDate.DayNumber);
         writer.WriteUInt64((ulong)ClosedAtMs);
         writer.WriteVarUInt64(OwnerId);
     }
@@ -134,14 +139,14 @@ internal readonly record struct PeriodRow(
 }
 
 /// <summary>A number that never became a document.</summary>
-/// <param name="Position">
+/// <param name="LogPosition">
 /// When it was voided in the order: an archive that was written before must not remove it.
 /// </param>
 internal readonly record struct VoidedNumberRow(
-    string Name,
+    string RegisterName,
     DateOnly PeriodStart,
     long Id,
-    ulong Position,
+    ulong LogPosition,
     long TimeMs,
     string Reason,
     ulong OwnerId
@@ -150,10 +155,10 @@ internal readonly record struct VoidedNumberRow(
     public void WriteTo(ByteWriter writer)
     {
         writer.WriteByte((byte)RecordKind.VoidedNumber);
-        writer.WriteString(Name);
+        writer.WriteString(RegisterName);
         writer.WriteVarUInt64((ulong)PeriodStart.DayNumber);
         writer.WriteVarUInt64((ulong)Id);
-        writer.WriteVarUInt64(Position);
+        writer.WriteVarUInt64(LogPosition);
         writer.WriteVarUInt64((ulong)TimeMs);
         writer.WriteString(Reason);
         writer.WriteVarUInt64(OwnerId);
@@ -162,7 +167,7 @@ internal readonly record struct VoidedNumberRow(
     public static VoidedNumberRow Read(ref ByteReader reader) =>
         new(
             reader.ReadString(),
-            FormatRow.ReadDate(ref reader),
+            NumberFormatRow.ReadDate(ref reader),
             (long)reader.ReadVarUInt64(),
             reader.ReadVarUInt64(),
             (long)reader.ReadVarUInt64(),
@@ -175,7 +180,7 @@ internal readonly record struct VoidedNumberRow(
 internal readonly ref struct IssuedNumberRow
 {
     /// <summary>Where in the order it was given.</summary>
-    public ulong Position { get; private init; }
+    public ulong LogPosition { get; private init; }
 
     /// <summary>What its document is dated.</summary>
     public DateOnly Date { get; private init; }
@@ -225,8 +230,8 @@ internal readonly ref struct IssuedNumberRow
         var reader = new ByteReader(record[1..]);
         row = new IssuedNumberRow
         {
-            Position = reader.ReadVarUInt64(),
-            Date = FormatRow.ReadDate(ref reader),
+            LogPosition = reader.ReadVarUInt64(),
+            Date = NumberFormatRow.ReadDate(ref reader),
             TimeMs = (long)reader.ReadVarUInt64(),
             OwnerId = reader.ReadVarUInt64(),
             IdempotencyKey = reader.ReadBytes(reader.Remaining),

@@ -9,7 +9,7 @@ namespace Ordo.StateMachine;
 public sealed partial class RegisterTable
 {
     /// <summary>Describes the register of a sequence; null when it has none.</summary>
-    public RegisterDescription? Describe(string name) =>
+    public RegisterDescription? DescribeRegister(string name) =>
         _sequences.Find(name)?.Register is { } register
             ? new RegisterDescription(
                 register.Row.Rule,
@@ -17,7 +17,9 @@ public sealed partial class RegisterTable
                 [
                     .. register.Formats.Select(format =>
                         (
-                            format.FromPeriod == default ? "" : register.Row.Rule.GetPeriodName(format.FromPeriod),
+                            format.EffectiveFromPeriod == default
+                                ? ""
+                                : register.Row.Rule.GetPeriodName(format.EffectiveFromPeriod),
                             format.Format
                         )
                     ),
@@ -65,13 +67,13 @@ public sealed partial class RegisterTable
                 : (status, null);
         }
 
-        if (cursor.Position > 0 && cursor.ArchivedCount != archivedCount)
+        if (cursor.AsOfLogPosition > 0 && cursor.ArchivedCount != archivedCount)
         {
             return (CommandStatus.RegisterChanged, null); // Some of what was to come has gone.
         }
 
-        var numbers = new List<NumberDescription>();
-        var asOf = cursor.Position == 0 ? position : cursor.Position;
+        var numbers = new List<IssuedNumberDescription>();
+        var asOf = cursor.AsOfLogPosition == 0 ? position : cursor.AsOfLogPosition;
         foreach (
             var period in register.Periods.Where(period =>
                 period.Row.PeriodStart >= cursor.Period
@@ -87,7 +89,7 @@ public sealed partial class RegisterTable
                 ;
                 id <= Math.Min(period.Row.LastId, query.ToId)
                     && period.TryFindNumber(id, out var number)
-                    && number.Position <= asOf;
+                    && number.LogPosition <= asOf;
                 id++
             )
             {
@@ -123,8 +125,10 @@ public sealed partial class RegisterTable
                 ? null
                 : (
                     period.TryFindNumber(row.LastId, out var last)
-                        ? register.GetTemplate(last.Date)
-                        : register.GetTemplate(row.LastDate == default ? row.PeriodStart : row.LastDate)
+                        ? register.GetNumberTemplate(last.Date)
+                        : register.GetNumberTemplate(
+                            row.LastIssuedDate == default ? row.PeriodStart : row.LastIssuedDate
+                        )
                 ).Format(row.LastId),
             row.FirstRetainedId,
             period.VoidedNumbers.Count,
@@ -132,7 +136,7 @@ public sealed partial class RegisterTable
         );
     }
 
-    private static NumberDescription DescribeNumber(
+    private static IssuedNumberDescription DescribeNumber(
         Register register,
         Period period,
         long id,
@@ -141,13 +145,13 @@ public sealed partial class RegisterTable
     )
     {
         var voidRow =
-            period.FindVoidedIndex(id) is >= 0 and var index && period.VoidedNumbers[index].Position <= asOf
+            period.FindVoidedIndex(id) is >= 0 and var index && period.VoidedNumbers[index].LogPosition <= asOf
                 ? period.VoidedNumbers[index]
                 : default;
-        return new NumberDescription(
+        return new IssuedNumberDescription(
             register.Row.Rule.GetPeriodName(period.Row.PeriodStart),
             id,
-            register.GetTemplate(number.Date).Format(id),
+            register.GetNumberTemplate(number.Date).Format(id),
             number.IsLostInRestore ? null : number.Date,
             number.TimeMs,
             Encoding.ASCII.GetString(number.IdempotencyKey),
@@ -191,10 +195,10 @@ public sealed record PeriodDescription(
 /// <param name="IdempotencyKey">Empty when there was none.</param>
 /// <param name="VoidedAtMs">When it was voided; 0 when it was not.</param>
 /// <param name="VoidReason">Why; null when it was not voided.</param>
-public sealed record NumberDescription(
+public sealed record IssuedNumberDescription(
     string Period,
     long Id,
-    string Text,
+    string FormattedNumber,
     DateOnly? Date,
     long TimeMs,
     string IdempotencyKey,
@@ -220,13 +224,13 @@ public sealed record RegisterQuery(
 }
 
 /// <summary>Some numbers of a register, and where the next ones begin.</summary>
-public sealed record RegisterPage(IReadOnlyList<NumberDescription> Numbers, RegisterCursor Next)
+public sealed record RegisterPage(IReadOnlyList<IssuedNumberDescription> Numbers, RegisterCursor NextCursor)
 {
-    public bool IsLastPage => Next.Period == DateOnly.MaxValue;
+    public bool IsLastPage => NextCursor.Period == DateOnly.MaxValue;
 }
 
 /// <summary>Where to go on in a register, read as it was at a position.</summary>
 /// <param name="ArchivedCount">
 /// How many numbers had been archived then: a register from which some are removed cannot be read on.
 /// </param>
-public readonly record struct RegisterCursor(DateOnly Period, long Id, ulong Position, long ArchivedCount);
+public readonly record struct RegisterCursor(DateOnly Period, long Id, ulong AsOfLogPosition, long ArchivedCount);

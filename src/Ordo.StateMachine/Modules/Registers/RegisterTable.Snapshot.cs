@@ -8,16 +8,16 @@ namespace Ordo.StateMachine;
 /// <summary>Registers to an image, and back.</summary>
 public sealed partial class RegisterTable
 {
-    void IStateFeature.Capture(ICollection<ISnapshotSection> sections)
+    void IStateFeature.CaptureSnapshot(ICollection<ISnapshotSection> sections)
     {
         var registers = _sequences.All.Select(static sequence => sequence.Register).OfType<Register>().ToList();
         if (registers.Count > 0)
         {
-            sections.Add(new SnapshotSection(registers));
+            sections.Add(new RegistersSnapshotSection(registers));
         }
     }
 
-    bool? IStateFeature.TryLoad(
+    bool? IStateFeature.TryLoadSnapshotRecord(
         RecordKind kind,
         ref ByteReader fields,
         ReadOnlySpan<byte> record,
@@ -29,7 +29,7 @@ public sealed partial class RegisterTable
             case RecordKind.Register:
                 return RegisterRow.Read(ref fields) is var register && !fields.HasFailed && TryLoad(register);
             case RecordKind.NumberFormat:
-                return FormatRow.Read(ref fields) is var format && !fields.HasFailed && TryLoad(format);
+                return NumberFormatRow.Read(ref fields) is var format && !fields.HasFailed && TryLoad(format);
             case RecordKind.Period:
                 return PeriodRow.Read(ref fields) is var period && !fields.HasFailed && TryLoad(period);
             case RecordKind.IssuedNumber:
@@ -47,9 +47,9 @@ public sealed partial class RegisterTable
         result = default;
         if (
             command is not IssueNumbersCommand { IdempotencyKey: { } key } issue
-            || !_sequences.TryFindKey(issue.Name, key, timeMs, out var sequence, out var record)
+            || !_sequences.TryFindIdempotencyKey(issue.Name, key, timeMs, out var sequence, out var record)
             || sequence.Register is not { } register
-            || record.Read().Request.Count != issue.Count
+            || record.ReadFields().Request.Count != issue.Count
         )
         {
             return false;
@@ -63,28 +63,35 @@ public sealed partial class RegisterTable
     {
         sequence.Register = new Register(_contentHash, _quotas, row, sequence.Row.Start, sequence.Row.OwnerId);
         _contentHash.Add(row);
-        _quotas.Charge(QuotaResource.Registers, sequence.Row.OwnerId, MemoryFootprint.ForRegister(row.Name.Length));
+        _quotas.Charge(
+            QuotaResource.Registers,
+            sequence.Row.OwnerId,
+            MemoryFootprint.ForRegister(row.RegisterName.Length)
+        );
         return sequence.Register;
     }
 
     private bool TryLoad(in RegisterRow row)
     {
         var isValid =
-            _sequences.Find(row.Name) is { Register: null } sequence
-            && (_lastLoadedRegister is null || string.CompareOrdinal(_lastLoadedRegister.Row.Name, row.Name) < 0);
-        _lastLoadedRegister = isValid ? AddRegister(_sequences.Find(row.Name)!, row) : null;
+            _sequences.Find(row.RegisterName) is { Register: null } sequence
+            && (
+                _lastLoadedRegister is null
+                || string.CompareOrdinal(_lastLoadedRegister.Row.RegisterName, row.RegisterName) < 0
+            );
+        _lastLoadedRegister = isValid ? AddRegister(_sequences.Find(row.RegisterName)!, row) : null;
         return isValid;
     }
 
-    private bool TryLoad(in FormatRow row)
+    private bool TryLoad(in NumberFormatRow row)
     {
         var isValid =
-            _sequences.Find(row.Name)?.Register is { } register
+            _sequences.Find(row.RegisterName)?.Register is { } register
             && NumberFormat.Validate(row.Format, register.Row.Rule) is null
-            && (register.Formats.Count == 0 || register.Formats[^1].FromPeriod < row.FromPeriod);
+            && (register.Formats.Count == 0 || register.Formats[^1].EffectiveFromPeriod < row.EffectiveFromPeriod);
         if (isValid)
         {
-            _sequences.Find(row.Name)!.Register!.SetFormat(row);
+            _sequences.Find(row.RegisterName)!.Register!.SetFormat(row);
         }
 
         return isValid;
@@ -92,7 +99,7 @@ public sealed partial class RegisterTable
 
     private bool TryLoad(in PeriodRow row)
     {
-        var register = _sequences.Find(row.Name)?.Register;
+        var register = _sequences.Find(row.RegisterName)?.Register;
         var isValid =
             register is { Formats.Count: > 0 }
             && register.Row.Rule.GetPeriodStart(row.PeriodStart) == row.PeriodStart
@@ -106,8 +113,8 @@ public sealed partial class RegisterTable
     {
         var isValid =
             _lastLoadedPeriod is { } period
-            && period.Numbers.Count <= period.Row.LastId - period.Row.FirstRetainedId
-            && NumberCount < _limits.MaxRegisterNumbers;
+            && period.IssuedNumbers.Count <= period.Row.LastId - period.Row.FirstRetainedId
+            && RetainedNumberCount < _limits.MaxRegisterNumbers;
         if (isValid)
         {
             _lastLoadedRegister!.AddNumber(_lastLoadedPeriod!, record);
@@ -118,7 +125,7 @@ public sealed partial class RegisterTable
 
     private bool TryLoad(in VoidedNumberRow row)
     {
-        var register = _sequences.Find(row.Name)?.Register;
+        var register = _sequences.Find(row.RegisterName)?.Register;
         var isValid =
             register?.FindPeriod(row.PeriodStart) is { } period
             && period.TryFindNumber(row.Id, out _)
@@ -132,23 +139,23 @@ public sealed partial class RegisterTable
     }
 
     /// <summary>All registers at one position. Rows are copies, numbers are shared.</summary>
-    private sealed class SnapshotSection : ISnapshotSection
+    private sealed class RegistersSnapshotSection : ISnapshotSection
     {
         private readonly RegisterRow[] _registers;
-        private readonly FormatRow[] _formats;
-        private readonly (PeriodRow Row, ulong HashSeed, RecordLog.CapturedRange Numbers)[] _periods;
+        private readonly NumberFormatRow[] _formats;
+        private readonly (PeriodRow Row, ulong HashSeed, RecordLog.RecordLogSnapshot Numbers)[] _periods;
         private readonly VoidedNumberRow[] _voidedNumbers;
 
-        public SnapshotSection(List<Register> registers)
+        public RegistersSnapshotSection(List<Register> registers)
         {
-            registers.Sort(static (x, y) => string.CompareOrdinal(x.Row.Name, y.Row.Name));
+            registers.Sort(static (x, y) => string.CompareOrdinal(x.Row.RegisterName, y.Row.RegisterName));
             _registers = [.. registers.Select(static register => register.Row)];
             _formats = [.. registers.SelectMany(static register => register.Formats)];
             _periods =
             [
                 .. registers
                     .SelectMany(static register => register.Periods)
-                    .Select(static period => (period.Row, period.HashSeed, period.Numbers.Capture())),
+                    .Select(static period => (period.Row, period.HashSeed, period.IssuedNumbers.CaptureSnapshot())),
             ];
             _voidedNumbers =
             [

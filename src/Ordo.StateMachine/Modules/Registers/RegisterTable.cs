@@ -14,7 +14,7 @@ public sealed partial class RegisterTable : IStateFeature
     private readonly ContentHash _contentHash;
     private readonly StateLimits _limits;
     private readonly QuotaTable _quotas;
-    private readonly IdempotencyKeyStore _keys;
+    private readonly IdempotencyKeyStore _idempotencyKeys;
     private readonly SequenceTable _sequences;
     private Register? _lastLoadedRegister;
     private Period? _lastLoadedPeriod;
@@ -25,31 +25,34 @@ public sealed partial class RegisterTable : IStateFeature
         QuotaTable quotas,
         IdempotencyKeyStore keys,
         SequenceTable sequences
-    ) => (_contentHash, _limits, _quotas, _keys, _sequences) = (contentHash, limits, quotas, keys, sequences);
+    ) =>
+        (_contentHash, _limits, _quotas, _idempotencyKeys, _sequences) = (contentHash, limits, quotas, keys, sequences);
 
     /// <summary>How many numbers all registers hold that are not archived.</summary>
-    public int NumberCount => (int)_quotas.GetUsage(QuotaResource.Registers).Count;
+    public int RetainedNumberCount => (int)_quotas.GetUsage(QuotaResource.Registers).Count;
 
     void IStateFeature.RemoveExpired(long timeMs) { }
 
-    CommandResult IStateFeature.Execute(in EncodedCommand command, CommandContext context)
+    CommandResult IStateFeature.ExecuteCommand(in EncodedCommand command, CommandContext context)
     {
         var fields = command.FieldReader;
         var wallClockMs = command.Header.WallClockMs.GetValueOrDefault();
         if (command.Kind == CommandKind.IssueNumbers)
         {
-            return Issue(IssueCommandFields.Read(ref fields), wallClockMs, context);
+            return IssueNumbers(IssueNumbersCommandFields.Read(ref fields), wallClockMs, context);
         }
 
         if (command.Kind == CommandKind.ReleaseRegisterFence)
         {
-            return CommandResult.FromStatus(ReleaseFence(ReleaseFenceCommand.ReadWithNumbers(ref fields), context));
+            return CommandResult.FromStatus(
+                ReleaseFence(ReleaseFenceCommand.ReadWithLastUsedNumbers(ref fields), context)
+            );
         }
 
         var request = RegisterCommand.Read(command.Kind, ref fields);
         if (request is CreateRegisterCommand create)
         {
-            return Create(create, context);
+            return CreateRegister(create, context);
         }
 
         return _sequences.Find(request.Name) is not { } sequence ? CommandResult.FromStatus(CommandStatus.NotFound)
@@ -59,19 +62,19 @@ public sealed partial class RegisterTable : IStateFeature
                 SetFormatCommand set => SetFormat(register, set.Format, context),
                 VoidNumberCommand voidCommand => VoidNumber(sequence, register, voidCommand, context, wallClockMs),
                 ClosePeriodCommand close => ClosePeriod(register, close, context, wallClockMs),
-                _ => Archive(register, (ArchiveNumbersCommand)request),
+                _ => RemoveArchivedNumbers(register, (ArchiveNumbersCommand)request),
             };
     }
 
     /// <summary>
     /// Gives the next numbers of the date's period, or what the key got before. A refused request changes nothing.
     /// </summary>
-    private CommandResult Issue(in IssueCommandFields request, long wallClockMs, CommandContext context)
+    private CommandResult IssueNumbers(in IssueNumbersCommandFields request, long wallClockMs, CommandContext context)
     {
         var sequence = _sequences.Find(request.Name);
         if (
             sequence?.Register is { } existingRegister
-            && TryFindKey(sequence, request.IdempotencyKey, context.TimeMs, out var keyRecord)
+            && TryFindIdempotencyKey(sequence, request.IdempotencyKey, context.TimeMs, out var keyRecord)
         )
         {
             return CreateReplayedResult(existingRegister, keyRecord, request.Count);
@@ -79,7 +82,7 @@ public sealed partial class RegisterTable : IStateFeature
 
         if (sequence?.Register is not { } register)
         {
-            return _sequences.CanIssue(request.Name, sequence, createIfMissing: false, out var rejection)
+            return _sequences.CanIssueIds(request.Name, sequence, createIfMissing: false, out var rejection)
                 ? CommandResult.FromStatus(CommandStatus.RegisterNotFound)
                 : rejection;
         }
@@ -87,13 +90,13 @@ public sealed partial class RegisterTable : IStateFeature
         var periodStart = register.Row.Rule.GetPeriodStart(request.Date);
         var period = register.FindPeriod(periodStart);
         var isClosed = period?.Row.ClosedAtMs > 0; // Reported first, because releasing a closed period would not help.
-        if (!isClosed && _sequences.Fences.Find(register.Row.Name, periodStart) is { IsActive: true } fence)
+        if (!isClosed && _sequences.Fences.Find(register.Row.RegisterName, periodStart) is { IsActive: true } fence)
         {
             return CommandResult.FromStatus(CommandStatus.FencedAfterRestore) with
             {
                 LastValue = register.GetLastId(period),
                 KeyExpiresAtMs = fence.BackupTimeMs,
-                Template = register.GetTemplate(request.Date),
+                NumberTemplate = register.GetNumberTemplate(request.Date),
             };
         }
 
@@ -102,20 +105,25 @@ public sealed partial class RegisterTable : IStateFeature
             return CommandResult.FromStatus(status) with { KeyExpiresAtMs = period?.Row.ClosedAtMs ?? 0 };
         }
 
-        var usage = MemoryFootprint.ForNumbers(request.Count, request.IdempotencyKey.Length);
+        var usage = MemoryFootprint.ForIssuedNumbers(request.Count, request.IdempotencyKey.Length);
         if (period is null)
         {
             usage = usage.Plus(MemoryFootprint.ForPeriod(request.Name.Length));
         }
 
-        if ((CheckQuota(usage, context) ?? _keys.CheckQuota(request.IdempotencyKey, context)) is { } quotaRejection)
+        if (
+            (CheckQuota(usage, context) ?? _idempotencyKeys.CheckQuota(request.IdempotencyKey, context)) is
+            { } quotaRejection
+        )
         {
             return quotaRejection;
         }
 
         period ??= register.OpenPeriod(periodStart, context);
         var date =
-            register.Row.IsChronological && period.Row.LastDate > request.Date ? period.Row.LastDate : request.Date;
+            register.Row.IsChronological && period.Row.LastIssuedDate > request.Date
+                ? period.Row.LastIssuedDate
+                : request.Date;
         var first = period.Row.LastId + 1;
         register.IssueNumbers(period, request.Count, date, context, wallClockMs, request.IdempotencyKey);
         var expiresAtMs = request.IdempotencyKey.IsEmpty
@@ -131,11 +139,11 @@ public sealed partial class RegisterTable : IStateFeature
             first,
             request.Count,
             expiresAtMs,
-            period.GetTemplate(date, register.GetFormat(periodStart))
+            period.GetNumberTemplate(date, register.GetFormat(periodStart))
         );
     }
 
-    private static CommandStatus CheckCanIssue(long last, Period? period, in IssueCommandFields request) =>
+    private static CommandStatus CheckCanIssue(long last, Period? period, in IssueNumbersCommandFields request) =>
         period?.Row.ClosedAtMs > 0 ? CommandStatus.PeriodClosed
         : last >= long.MaxValue - request.Count ? CommandStatus.SequenceExhausted // One stays free, so that there is a next one to speak of.
         : CommandStatus.Ok;
@@ -143,7 +151,7 @@ public sealed partial class RegisterTable : IStateFeature
     private CommandResult? CheckQuota(QuotaUsage additional, CommandContext context) =>
         _quotas.CheckQuota(QuotaResource.Registers, context.User, additional);
 
-    private CommandResult Create(CreateRegisterCommand create, CommandContext context)
+    private CommandResult CreateRegister(CreateRegisterCommand create, CommandContext context)
     {
         var rule = create.Rule;
         if (_sequences.Find(create.Name) is { } sequence)
@@ -181,7 +189,7 @@ public sealed partial class RegisterTable : IStateFeature
         );
         var usage = MemoryFootprint
             .ForRegister(nameLength)
-            .Plus(MemoryFootprint.ForFormat(nameLength, create.Format.Length));
+            .Plus(MemoryFootprint.ForNumberFormat(nameLength, create.Format.Length));
         if (
             (_sequences.CheckQuota(nameLength, context) ?? CheckQuota(usage.Plus(periods), context)) is
             { } quotaRejection
@@ -193,7 +201,9 @@ public sealed partial class RegisterTable : IStateFeature
         var retentionMs = create.KeyRetentionMs ?? IdempotencyKeyRules.DefaultRetentionMs;
         var added = _sequences.Create(create.Name, create.Start, step: 1, retentionMs, context, out var removedNextId);
         var newRegister = AddRegister(added, new RegisterRow(create.Name, rule, create.IsChronological));
-        newRegister.SetFormat(new FormatRow(create.Name, FromPeriod: default, create.Format, context.OwnerId));
+        newRegister.SetFormat(
+            new NumberFormatRow(create.Name, EffectiveFromPeriod: default, create.Format, context.OwnerId)
+        );
         foreach (var (name, start) in create.PeriodStartIds ?? NoPeriodStartIds)
         {
             _ = rule.TryParsePeriodName(name, out var periodStart);
@@ -208,7 +218,7 @@ public sealed partial class RegisterTable : IStateFeature
 
     private CommandResult SetFormat(Register register, string format, CommandContext context)
     {
-        if (register.GetFormat(DateOnly.MaxValue).Text == format)
+        if (register.GetFormat(DateOnly.MaxValue).Pattern == format)
         {
             return CommandResult.FromStatus(CommandStatus.Ok);
         }
@@ -223,20 +233,22 @@ public sealed partial class RegisterTable : IStateFeature
             return CommandResult.FromStatus(CommandStatus.FormatImmutable);
         }
 
-        if (register.CanCollideWith(format))
+        if (register.CanFormatCollideWithIssuedNumbers(format))
         {
             return CommandResult.FromStatus(CommandStatus.FormatConflict);
         }
 
         if (
-            CheckQuota(MemoryFootprint.ForFormat(register.Row.Name.Length, format.Length), context) is
+            CheckQuota(MemoryFootprint.ForNumberFormat(register.Row.RegisterName.Length, format.Length), context) is
             { } quotaRejection
         )
         {
             return quotaRejection;
         }
 
-        register.SetFormat(new FormatRow(register.Row.Name, register.NextUnusedPeriodStart, format, context.OwnerId));
+        register.SetFormat(
+            new NumberFormatRow(register.Row.RegisterName, register.NextUnusedPeriodStart, format, context.OwnerId)
+        );
         return CommandResult.FromStatus(CommandStatus.Ok);
     }
 
@@ -255,7 +267,7 @@ public sealed partial class RegisterTable : IStateFeature
         }
 
         period!.TryFindNumber(id, out var number);
-        var template = register.GetTemplate(number.Date);
+        var template = register.GetNumberTemplate(number.Date);
         if (period.FindVoidedIndex(id) is >= 0 and var index)
         {
             return CreateSuccessResult(id, 1, period.VoidedNumbers[index].TimeMs, template) with
@@ -273,17 +285,17 @@ public sealed partial class RegisterTable : IStateFeature
         }
 
         if (
-            TryFindKey(sequence, number.IdempotencyKey, context.TimeMs, out var record)
-            && KeyCoversNumber(record, register, period, id)
+            TryFindIdempotencyKey(sequence, number.IdempotencyKey, context.TimeMs, out var record)
+            && IsNumberIssuedUnderKey(record, register, period, id)
         )
         {
-            if (_keys.CheckQuota(number.IdempotencyKey, context) is { } keyRejection)
+            if (_idempotencyKeys.CheckQuota(number.IdempotencyKey, context) is { } keyRejection)
             {
                 return keyRejection;
             }
 
             // Whoever sends the key again must not make a document of it.
-            var (fingerprint, first, _) = record.Read();
+            var (fingerprint, first, _) = record.ReadFields();
             _sequences.StoreIdempotencyKey(sequence, number.IdempotencyKey, fingerprint.AsVoided, first, context);
         }
 
@@ -299,14 +311,14 @@ public sealed partial class RegisterTable : IStateFeature
                 context.OwnerId
             )
         );
-        register.RecomputeLastDate(period);
+        register.RecomputeLastIssuedDate(period);
         return CreateSuccessResult(id, 1, 0, template);
     }
 
     /// <summary>Whether a key still stands for a number: it may have got another one after its time was over.</summary>
-    private static bool KeyCoversNumber(IdempotencyRecord key, Register register, Period period, long id)
+    private static bool IsNumberIssuedUnderKey(IdempotencyRecord key, Register register, Period period, long id)
     {
-        var (request, first, _) = key.Read();
+        var (request, first, _) = key.ReadFields();
         return !request.IsVoided
             && id >= first
             && id < first + request.Count
@@ -336,7 +348,7 @@ public sealed partial class RegisterTable : IStateFeature
                 return quotaRejection;
             }
 
-            register.SetClosed(
+            register.SetPeriodClosedAt(
                 period ?? register.OpenPeriod(periodStart, context),
                 close.IsClosed ? Math.Max(wallClockMs, 1) : 0
             );
@@ -348,7 +360,7 @@ public sealed partial class RegisterTable : IStateFeature
     /// <summary>Removes the numbers that were archived, and gives how many; none when one was voided after the archive
     /// was written.</summary>
     /// <remarks>All at once, so that nobody has half of an archive: a full register takes some 50 ms.</remarks>
-    private static CommandResult Archive(Register register, ArchiveNumbersCommand archive)
+    private static CommandResult RemoveArchivedNumbers(Register register, ArchiveNumbersCommand archive)
     {
         var periodStart = default(DateOnly);
         if (archive.Period.Length > 0 && !register.Row.Rule.TryParsePeriodName(archive.Period, out periodStart))
@@ -363,9 +375,9 @@ public sealed partial class RegisterTable : IStateFeature
         if (
             periods.Any(period =>
                 period.VoidedNumbers.Exists(voidRow =>
-                    voidRow.Position > archive.Position
+                    voidRow.LogPosition > archive.Position
                     && period.TryFindNumber(voidRow.Id, out var number)
-                    && number.Position <= archive.Position
+                    && number.LogPosition <= archive.Position
                 )
             )
         )
@@ -373,7 +385,7 @@ public sealed partial class RegisterTable : IStateFeature
             return CommandResult.FromStatus(CommandStatus.RegisterChanged);
         }
 
-        var archivedCount = periods.Sum(period => register.Archive(period, archive.Position));
+        var archivedCount = periods.Sum(period => register.RemoveArchivedNumbers(period, archive.Position));
         return CommandResult.FromStatus(CommandStatus.Ok) with { LastValue = archivedCount };
     }
 
@@ -383,13 +395,17 @@ public sealed partial class RegisterTable : IStateFeature
     internal CommandStatus ReleaseFence(ReleaseFenceCommand release, CommandContext context) =>
         _sequences.Find(release.Name) is not { } sequence ? CommandStatus.NotFound
         : _sequences.IsFenceTableFullFor(release.Name) ? CommandStatus.SequenceQuotaExceeded
-        : sequence.Register is { } register ? ResumeAfterNumbers(register, release.LastUsedNumbers, context)
+        : sequence.Register is { } register ? ResumeAfterLastUsedNumbers(register, release.LastUsedNumbers, context)
         : CommandStatus.RegisterNotFound;
 
     /// <summary>Has periods go on above these numbers. Those that a restored cluster has forgotten get a line without
     /// date and key.</summary>
     /// <remarks>Only the periods of these numbers are released. A closed period stays closed.</remarks>
-    internal CommandStatus ResumeAfterNumbers(Register register, IReadOnlyList<string> numbers, CommandContext context)
+    internal CommandStatus ResumeAfterLastUsedNumbers(
+        Register register,
+        IReadOnlyList<string> numbers,
+        CommandContext context
+    )
     {
         var lastUsedByPeriod = new Dictionary<DateOnly, (DateOnly Date, long Id)>();
         foreach (var number in numbers)
@@ -411,15 +427,15 @@ public sealed partial class RegisterTable : IStateFeature
             entry => entry.Key,
             entry =>
                 register.FindPeriod(entry.Key) is { } period
-                && period.Numbers.Count == 0
+                && period.IssuedNumbers.Count == 0
                 && period.Row.FirstRetainedId > period.Row.StartId
                     ? 0
                     : Math.Max(0m, entry.Value.Id - (decimal)register.GetLastId(register.FindPeriod(entry.Key)))
         );
         var missingCount = (long)Math.Min(missing.Values.Sum(), int.MaxValue);
         var newPeriods = lastUsedByPeriod.Keys.Count(periodStart => register.FindPeriod(periodStart) is null);
-        var periods = new QuotaUsage(0, newPeriods * MemoryFootprint.ForPeriod(register.Row.Name.Length).Bytes);
-        if (CheckQuota(MemoryFootprint.ForNumbers(missingCount, keyLength: 0).Plus(periods), context) is not null)
+        var periods = new QuotaUsage(0, newPeriods * MemoryFootprint.ForPeriod(register.Row.RegisterName.Length).Bytes);
+        if (CheckQuota(MemoryFootprint.ForIssuedNumbers(missingCount, keyLength: 0).Plus(periods), context) is not null)
         {
             return CommandStatus.RegisterQuotaExceeded;
         }
@@ -428,8 +444,8 @@ public sealed partial class RegisterTable : IStateFeature
         {
             var period = register.FindPeriod(periodStart) ?? register.OpenPeriod(periodStart, context);
             register.IssueNumbers(period, (int)missing[periodStart], date, context, timeMs: 0, key: default);
-            register.SkipTo(period, id);
-            _sequences.Fences.ReleasePeriod(register.Row.Name, periodStart);
+            register.SkipToId(period, id);
+            _sequences.Fences.ReleasePeriod(register.Row.RegisterName, periodStart);
         }
 
         return CommandStatus.Ok;
@@ -442,7 +458,7 @@ public sealed partial class RegisterTable : IStateFeature
     {
         var (first, last) = (result.FirstValue, result.LastValue);
         return
-            result is { Status: CommandStatus.Ok, Template: { } template }
+            result is { Status: CommandStatus.Ok, NumberTemplate: { } template }
             && _sequences.Find(name)?.Register is { } register
             && register
                 .FindPeriod(register.Row.Rule.GetPeriodStart(template.Date))
@@ -459,13 +475,13 @@ public sealed partial class RegisterTable : IStateFeature
     /// </summary>
     private static CommandResult CreateReplayedResult(Register register, IdempotencyRecord keyRecord, int count)
     {
-        var (request, first, expiresAtMs) = keyRecord.Read();
+        var (request, first, expiresAtMs) = keyRecord.ReadFields();
         return request.Count != count
             ? CommandResult.FromStatus(CommandStatus.IdempotencyKeyReused) with
             {
                 KeyExpiresAtMs = expiresAtMs,
             }
-            : CreateSuccessResult(first, count, expiresAtMs, register.GetTemplate(request.Date)) with
+            : CreateSuccessResult(first, count, expiresAtMs, register.GetNumberTemplate(request.Date)) with
             {
                 IsReplayedByKey = true,
                 Status = request.IsVoided ? CommandStatus.NumberVoided : CommandStatus.Ok,
@@ -483,14 +499,19 @@ public sealed partial class RegisterTable : IStateFeature
             Status = CommandStatus.Ok,
             FirstValue = first,
             LastValue = first + count - 1,
-            Step = 1,
+            SequenceStep = 1,
             KeyExpiresAtMs = expiresAtMs,
-            Template = template,
+            NumberTemplate = template,
         };
 
-    private static bool TryFindKey(Sequence sequence, ReadOnlySpan<byte> key, long timeMs, out IdempotencyRecord record)
+    private static bool TryFindIdempotencyKey(
+        Sequence sequence,
+        ReadOnlySpan<byte> key,
+        long timeMs,
+        out IdempotencyRecord record
+    )
     {
         record = default;
-        return !key.IsEmpty && sequence.Keys is { } keys && keys.TryFind(key, timeMs, out record);
+        return !key.IsEmpty && sequence.IdempotencyKeys is { } keys && keys.TryFind(key, timeMs, out record);
     }
 }

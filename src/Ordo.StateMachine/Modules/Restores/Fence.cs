@@ -22,7 +22,7 @@ public enum FenceState : byte
 /// <summary>
 /// The fence of one period, of one sequence, or of all sequence names that have no fence of their own.
 /// </summary>
-/// <param name="Name">The sequence, or an empty string for all other names.</param>
+/// <param name="TargetName">The sequence, or an empty string for all other names.</param>
 /// <param name="Period">
 /// The first day of a period. Null for a sequence without a register, and for all other periods of a register.
 /// </param>
@@ -30,7 +30,8 @@ public enum FenceState : byte
 /// <param name="BackupTimeMs">
 /// The cluster time of the backup after which numbers are unknown, in Unix milliseconds. 0 once released.
 /// </param>
-public readonly record struct Fence(string Name, DateOnly? Period, FenceState State, long BackupTimeMs) : IStateRecord
+public readonly record struct Fence(string TargetName, DateOnly? Period, FenceState State, long BackupTimeMs)
+    : IStateRecord
 {
     /// <summary>Whether requests for new numbers are rejected.</summary>
     public bool IsActive => State != FenceState.Released;
@@ -38,7 +39,7 @@ public readonly record struct Fence(string Name, DateOnly? Period, FenceState St
     void IStateRecord.WriteTo(ByteWriter writer)
     {
         writer.WriteByte((byte)RecordKind.Fence);
-        writer.WriteString(Name);
+        writer.WriteString(TargetName);
         writer.WriteBool(Period.HasValue);
         writer.WriteVarUInt64((ulong)Period.GetValueOrDefault().DayNumber);
         writer.WriteByte((byte)State);
@@ -49,7 +50,7 @@ public readonly record struct Fence(string Name, DateOnly? Period, FenceState St
     {
         var name = reader.ReadString();
         var hasPeriod = reader.ReadBool();
-        var day = FormatRow.ReadDate(ref reader);
+        var day = NumberFormatRow.ReadDate(ref reader);
         var fence = new Fence(
             name,
             hasPeriod ? day : null,
@@ -73,7 +74,7 @@ public readonly record struct Fence(string Name, DateOnly? Period, FenceState St
     /// <summary>The order of fences in a snapshot: by name, and within a name by period.</summary>
     internal static int Compare(Fence x, Fence y)
     {
-        var byName = string.CompareOrdinal(x.Name, y.Name);
+        var byName = string.CompareOrdinal(x.TargetName, y.TargetName);
         return byName != 0 ? byName : Nullable.Compare(x.Period, y.Period);
     }
 }

@@ -18,18 +18,18 @@ internal sealed class FenceTable(ContentHash contentHash)
 {
     private const string DefaultFenceName = "";
 
-    private readonly Dictionary<string, Fence> _nameFences = [];
+    private readonly Dictionary<string, Fence> _fencesBySequenceName = [];
     private readonly Dictionary<string, Dictionary<DateOnly, Fence>> _periodFences = [];
-    private Fence? _lastLoaded;
+    private Fence? _lastLoadedFence;
 
-    public bool IsEmpty => _nameFences.Count == 0 && _periodFences.Count == 0;
+    public bool IsEmpty => _fencesBySequenceName.Count == 0 && _periodFences.Count == 0;
 
     /// <summary>The number of sequence names that have an entry.</summary>
-    public int NameCount => _nameFences.Count;
+    public int SequenceNameCount => _fencesBySequenceName.Count;
 
     /// <summary>All entries, in no particular order.</summary>
     public IEnumerable<Fence> All =>
-        _nameFences.Values.Concat(_periodFences.Values.SelectMany(periods => periods.Values));
+        _fencesBySequenceName.Values.Concat(_periodFences.Values.SelectMany(periods => periods.Values));
 
     /// <summary>
     /// Returns the entry that decides for a sequence or a period. Without one, the result is released.
@@ -45,18 +45,20 @@ internal sealed class FenceTable(ContentHash contentHash)
             return periodFence;
         }
 
-        return _nameFences.TryGetValue(name, out var fence) ? fence : _nameFences.GetValueOrDefault(DefaultFenceName);
+        return _fencesBySequenceName.TryGetValue(name, out var fence)
+            ? fence
+            : _fencesBySequenceName.GetValueOrDefault(DefaultFenceName);
     }
 
     /// <summary>Whether a name has an entry of its own.</summary>
-    public bool Contains(string name) => _nameFences.ContainsKey(name);
+    public bool Contains(string name) => _fencesBySequenceName.ContainsKey(name);
 
     /// <summary>Whether a sequence or any of its periods has an inherited fence.</summary>
     public bool HasInheritedFence(string name) =>
         GetPeriodFences(name).Append(Find(name)).Any(fence => fence.State == FenceState.Inherited);
 
     /// <summary>Fences a name until its last number is stated.</summary>
-    public void RequireLastNumber(string name, long backupTimeMs) =>
+    public void FenceUntilLastNumberIsKnown(string name, long backupTimeMs) =>
         Put(new Fence(name, Period: null, FenceState.Inherited, backupTimeMs));
 
     /// <summary>Fences everything, as a restore does.</summary>
@@ -66,7 +68,7 @@ internal sealed class FenceTable(ContentHash contentHash)
     {
         // The list is complete before the first change, because each entry depends on the levels above it.
         var fences = knownScopes
-            .Concat(All.Select(fence => (fence.Name, fence.Period)))
+            .Concat(All.Select(fence => (Name: fence.TargetName, fence.Period)))
             .Append((Name: DefaultFenceName, Period: null))
             .Select(scope =>
                 Find(scope.Name, scope.Period) is { IsActive: true } earlier
@@ -83,7 +85,7 @@ internal sealed class FenceTable(ContentHash contentHash)
         if (Find(name) is { IsActive: true } nameFence)
         {
             // The register is now known to have been in use, so allowing new names must no longer release it.
-            Put(nameFence with { Name = name });
+            Put(nameFence with { TargetName = name });
         }
 
         Release(name, period);
@@ -104,14 +106,14 @@ internal sealed class FenceTable(ContentHash contentHash)
     }
 
     /// <summary>Releases the names that have no entry.</summary>
-    public void AllowNewNames()
+    public void AllowNewSequenceNames()
     {
         Release(DefaultFenceName, period: null);
         RemoveRedundant([.. All]);
     }
 
     /// <summary>Releases everything that the latest restore fenced. Inherited fences stay.</summary>
-    public void ReleaseLatestRestore()
+    public void ReleaseFencesOfLatestRestore()
     {
         foreach (var fence in All.Where(fence => fence.State == FenceState.Fenced).ToList())
         {
@@ -141,18 +143,18 @@ internal sealed class FenceTable(ContentHash contentHash)
         }
     }
 
-    public ISnapshotSection? Capture() => IsEmpty ? null : new SnapshotSection([.. All]);
+    public ISnapshotSection? CaptureSnapshot() => IsEmpty ? null : new FencesSnapshotSection([.. All]);
 
     /// <summary>Loads an entry from a snapshot. Returns false if it is malformed or out of order.</summary>
-    public bool TryLoad(ref ByteReader fields)
+    public bool TryLoadSnapshotRecord(ref ByteReader fields)
     {
         var fence = Fence.Read(ref fields);
-        if (fields.HasFailed || (_lastLoaded is { } last && Fence.Compare(last, fence) >= 0))
+        if (fields.HasFailed || (_lastLoadedFence is { } last && Fence.Compare(last, fence) >= 0))
         {
             return false;
         }
 
-        _lastLoaded = fence;
+        _lastLoadedFence = fence;
         Put(fence);
         return true;
     }
@@ -172,7 +174,7 @@ internal sealed class FenceTable(ContentHash contentHash)
     {
         foreach (var fence in candidates)
         {
-            var nextLevel = Find(fence.Period is null ? DefaultFenceName : fence.Name);
+            var nextLevel = Find(fence.Period is null ? DefaultFenceName : fence.TargetName);
             if (!fence.IsActive && !nextLevel.IsActive)
             {
                 Remove(fence);
@@ -186,13 +188,13 @@ internal sealed class FenceTable(ContentHash contentHash)
         contentHash.Add(fence);
         if (fence.Period is not { } periodStart)
         {
-            _nameFences.Add(fence.Name, fence);
+            _fencesBySequenceName.Add(fence.TargetName, fence);
             return;
         }
 
-        if (!_periodFences.TryGetValue(fence.Name, out var periods))
+        if (!_periodFences.TryGetValue(fence.TargetName, out var periods))
         {
-            _periodFences[fence.Name] = periods = [];
+            _periodFences[fence.TargetName] = periods = [];
         }
 
         periods.Add(periodStart, fence);
@@ -203,22 +205,24 @@ internal sealed class FenceTable(ContentHash contentHash)
     {
         if (scope.Period is not { } periodStart)
         {
-            if (_nameFences.Remove(scope.Name, out var removed))
+            if (_fencesBySequenceName.Remove(scope.TargetName, out var removed))
             {
                 contentHash.Remove(removed);
             }
         }
-        else if (_periodFences.TryGetValue(scope.Name, out var periods) && periods.Remove(periodStart, out var removed))
+        else if (
+            _periodFences.TryGetValue(scope.TargetName, out var periods) && periods.Remove(periodStart, out var removed)
+        )
         {
             contentHash.Remove(removed);
             if (periods.Count == 0)
             {
-                _periodFences.Remove(scope.Name);
+                _periodFences.Remove(scope.TargetName);
             }
         }
     }
 
-    private sealed class SnapshotSection(Fence[] fences) : ISnapshotSection
+    private sealed class FencesSnapshotSection(Fence[] fences) : ISnapshotSection
     {
         public RecordKind Kind => RecordKind.Fence;
 

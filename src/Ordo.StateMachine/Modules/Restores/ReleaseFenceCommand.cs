@@ -18,7 +18,7 @@ namespace Ordo.StateMachine;
 /// </param>
 public sealed record ReleaseFenceCommand(string Name, long LastUsedId = 0, long SkipCount = 0) : Command
 {
-    private const int MaxNumbers = 1000;
+    private const int MaxLastUsedNumbers = 1000;
 
     /// <summary>
     /// The last number in use, as it is printed, of each period of a register that is to be released.
@@ -64,10 +64,10 @@ public sealed record ReleaseFenceCommand(string Name, long LastUsedId = 0, long 
                 LastUsedId > 0
                 || SkipCount > 0
                 || Name.Length == 0
-                || LastUsedNumbers.Count > MaxNumbers
+                || LastUsedNumbers.Count > MaxLastUsedNumbers
                 || LastUsedNumbers.Any(static number => number is not { Length: > 0 and <= 2 * NumberFormat.MaxLength })
             )
-                ? $"Printed numbers are for one sequence, at most {MaxNumbers} of them, and without anything else."
+                ? $"Printed numbers are for one sequence, at most {MaxLastUsedNumbers} of them, and without anything else."
                 : null
         );
 
@@ -91,10 +91,14 @@ public sealed record ReleaseFenceCommand(string Name, long LastUsedId = 0, long 
     }
 
     /// <summary>Reads the command with printed numbers.</summary>
-    internal static ReleaseFenceCommand ReadWithNumbers(scoped ref ByteReader reader)
+    internal static ReleaseFenceCommand ReadWithLastUsedNumbers(scoped ref ByteReader reader)
     {
         var (name, numbers) = (reader.ReadString(), new List<string>());
-        for (var remaining = reader.ReadBoundedInt32(MaxNumbers); remaining > 0 && !reader.HasFailed; remaining--)
+        for (
+            var remaining = reader.ReadBoundedInt32(MaxLastUsedNumbers);
+            remaining > 0 && !reader.HasFailed;
+            remaining--
+        )
         {
             numbers.Add(reader.ReadString());
         }

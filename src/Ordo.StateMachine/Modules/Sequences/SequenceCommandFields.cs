@@ -32,9 +32,9 @@ internal ref struct SequenceCommandFields
 
     public long SkipCount { get; private set; }
 
-    public bool AllowNew { get; private set; }
+    public bool AllowNewNamesOrPeriods { get; private set; }
 
-    public bool NeverUsed { get; private set; }
+    public bool IsSequenceNeverUsed { get; private set; }
 
     /// <summary>
     /// Reads the fields of a command of this kind; the reader fails when they break a rule, and for any other kind.
@@ -44,15 +44,15 @@ internal ref struct SequenceCommandFields
         switch (kind)
         {
             case CommandKind.NextIds:
-                return ReadNext(ref reader);
+                return ReadNextIds(ref reader);
             case CommandKind.CreateSequence:
-                return ReadCreate(ref reader);
+                return ReadCreateSequence(ref reader);
             case CommandKind.RemoveSequence:
-                return ReadRemove(ref reader);
+                return ReadRemoveSequence(ref reader);
             case CommandKind.SetKeyRetention:
                 return ReadSetKeyRetention(ref reader);
             case CommandKind.ReleaseFence:
-                return ReadRelease(ref reader);
+                return ReadReleaseFence(ref reader);
             default:
                 reader.MarkFailed();
                 return default;
@@ -77,18 +77,18 @@ internal ref struct SequenceCommandFields
             CommandKind.RemoveSequence => new RemoveSequenceCommand(Encoding.ASCII.GetString(Name)),
             CommandKind.ReleaseFence => new ReleaseFenceCommand(Encoding.ASCII.GetString(Name), LastUsedId, SkipCount)
             {
-                AllowNew = AllowNew,
-                NeverUsed = NeverUsed,
+                AllowNew = AllowNewNamesOrPeriods,
+                NeverUsed = IsSequenceNeverUsed,
             },
             _ => new SetKeyRetentionCommand(Encoding.ASCII.GetString(Name), KeyRetentionMs),
         };
 
-    private static SequenceCommandFields ReadNext(scoped ref ByteReader reader)
+    private static SequenceCommandFields ReadNextIds(scoped ref ByteReader reader)
     {
         var request = new SequenceCommandFields
         {
             Name = reader.ReadLengthPrefixedBytes(),
-            Count = reader.ReadBoundedInt32(SequenceRules.MaxCount),
+            Count = reader.ReadBoundedInt32(SequenceRules.MaxIdsPerCommand),
             CreateIfMissing = reader.ReadBool(),
             IdempotencyKey = reader.ReadLengthPrefixedBytes(),
         };
@@ -104,7 +104,7 @@ internal ref struct SequenceCommandFields
         return request;
     }
 
-    private static SequenceCommandFields ReadCreate(scoped ref ByteReader reader)
+    private static SequenceCommandFields ReadCreateSequence(scoped ref ByteReader reader)
     {
         var request = new SequenceCommandFields
         {
@@ -124,7 +124,7 @@ internal ref struct SequenceCommandFields
         return request;
     }
 
-    private static SequenceCommandFields ReadRemove(scoped ref ByteReader reader)
+    private static SequenceCommandFields ReadRemoveSequence(scoped ref ByteReader reader)
     {
         var request = new SequenceCommandFields { Name = reader.ReadLengthPrefixedBytes() };
         if (!SequenceName.IsValid(request.Name))
@@ -135,22 +135,22 @@ internal ref struct SequenceCommandFields
         return request;
     }
 
-    private static SequenceCommandFields ReadRelease(scoped ref ByteReader reader)
+    private static SequenceCommandFields ReadReleaseFence(scoped ref ByteReader reader)
     {
         var request = new SequenceCommandFields
         {
             Name = reader.ReadLengthPrefixedBytes(),
             LastUsedId = (long)reader.ReadVarUInt64(),
             SkipCount = (long)reader.ReadVarUInt64(),
-            AllowNew = reader.ReadBool(),
-            NeverUsed = reader.ReadBool(),
+            AllowNewNamesOrPeriods = reader.ReadBool(),
+            IsSequenceNeverUsed = reader.ReadBool(),
         };
         if (
             request.LastUsedId < 0
             || request.SkipCount < 0
-            || (request.AllowNew && (request.LastUsedId > 0 || request.SkipCount > 0))
-            || (request.NeverUsed && (request.Name.IsEmpty || request.AllowNew))
-            || (request.NeverUsed && (request.LastUsedId > 0 || request.SkipCount > 0))
+            || (request.AllowNewNamesOrPeriods && (request.LastUsedId > 0 || request.SkipCount > 0))
+            || (request.IsSequenceNeverUsed && (request.Name.IsEmpty || request.AllowNewNamesOrPeriods))
+            || (request.IsSequenceNeverUsed && (request.LastUsedId > 0 || request.SkipCount > 0))
             || (request.LastUsedId > 0 && (request.SkipCount > 0 || request.Name.IsEmpty))
             || !(request.Name.IsEmpty || SequenceName.IsValid(request.Name))
         )

@@ -4,12 +4,12 @@ namespace Ordo.StateMachine;
 public static class SequenceRules
 {
     /// <summary>The most ids one command may take: a bound on what one mistaken request can burn.</summary>
-    public const int MaxCount = 100_000;
+    public const int MaxIdsPerCommand = 100_000;
 
     public const long MaxStep = 1_000_000_000;
 
     public static string? ValidateCount(long count) =>
-        count is >= 1 and <= MaxCount ? null : "A count must be 1 to 100000.";
+        count is >= 1 and <= MaxIdsPerCommand ? null : "A count must be 1 to 100000.";
 
     public static string? ValidateStart(long start) => start >= 0 ? null : "A start must be 0 to 9223372036854775807.";
 

@@ -15,7 +15,7 @@ public readonly record struct SequenceState(string Name, long Start, long Step, 
     /// If a release of a fenced name created this sequence with assumed settings, the time of the backup, in Unix
     /// milliseconds. Otherwise 0. Removing such a sequence fences its name again.
     /// </summary>
-    internal long AssumedSettingsBackupMs { get; init; }
+    internal long RefenceOnRemovalBackupTimeMs { get; init; }
 
     public static SequenceState Create(string name, long start, long step, long keyRetentionMs) =>
         new(name, start, step, start - step, keyRetentionMs);
@@ -37,16 +37,16 @@ public readonly record struct SequenceState(string Name, long Start, long Step, 
     /// <summary>
     /// The sequence with its next id above this one; false, and no change, when there is none below 2⁶³.
     /// </summary>
-    internal bool TrySkipPast(long id, out SequenceState next)
+    internal bool TrySkipPastId(long id, out SequenceState next)
     {
         var steps = id <= LastId ? 0 : (((Int128)id - LastId) + Step - 1) / Step;
-        return TrySkip(steps, out next);
+        return TrySkipIds(steps, out next);
     }
 
     /// <summary>
     /// The sequence without so many of its next ids; false, and no change, when there are not as many and one more.
     /// </summary>
-    internal bool TrySkip(Int128 count, out SequenceState next)
+    internal bool TrySkipIds(Int128 count, out SequenceState next)
     {
         var last = LastId + (count * Step);
         var exhausted = last > long.MaxValue - Step;
@@ -58,13 +58,13 @@ public readonly record struct SequenceState(string Name, long Start, long Step, 
     {
         writer.WriteByte((byte)RecordKind.Sequence);
         writer.WriteByte((byte)Name.Length);
-        Encoding.ASCII.GetBytes(Name, writer.Reserve(Name.Length));
+        Encoding.ASCII.GetBytes(Name, writer.AppendSpan(Name.Length));
         writer.WriteUInt64((ulong)Start);
         writer.WriteUInt64((ulong)Step);
         writer.WriteUInt64((ulong)LastId);
         writer.WriteUInt64((ulong)KeyRetentionMs);
         writer.WriteVarUInt64(OwnerId);
-        writer.WriteVarUInt64((ulong)AssumedSettingsBackupMs);
+        writer.WriteVarUInt64((ulong)RefenceOnRemovalBackupTimeMs);
     }
 
     internal static SequenceState Read(ref ByteReader reader)
@@ -79,7 +79,7 @@ public readonly record struct SequenceState(string Name, long Start, long Step, 
         )
         {
             OwnerId = reader.ReadVarUInt64(),
-            AssumedSettingsBackupMs = (long)reader.ReadVarUInt64(),
+            RefenceOnRemovalBackupTimeMs = (long)reader.ReadVarUInt64(),
         };
         if (!SequenceName.IsValid(name) || !row.IsValid)
         {
@@ -96,7 +96,7 @@ public readonly record struct SequenceState(string Name, long Start, long Step, 
             ?? IdempotencyKeyRules.ValidateRetention(KeyRetentionMs)
         )
             is null
-        && AssumedSettingsBackupMs is >= 0 and <= CommandCodec.MaxTimeMs
+        && RefenceOnRemovalBackupTimeMs is >= 0 and <= CommandCodec.MaxTimeMs
         && LastId >= Start - Step
         && (ulong)(LastId - (Start - Step)) % (ulong)Step == 0;
 }

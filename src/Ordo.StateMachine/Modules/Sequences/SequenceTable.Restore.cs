@@ -40,7 +40,7 @@ public sealed partial class SequenceTable
     {
         if (release.Name.Length == 0)
         {
-            return ReleaseAll(release);
+            return ReleaseAllFences(release);
         }
 
         if (release.NeverUsed && HasIssuedNumbers(release.Name))
@@ -61,9 +61,9 @@ public sealed partial class SequenceTable
 
         return Find(release.Name) switch
         {
-            null => ReleaseMissingSequence(release, context),
-            { Register: { } register } => ReleaseRegister(register, release, context),
-            var sequence => ReleasePlainSequence(sequence, release),
+            null => ReleaseMissingSequenceFence(release, context),
+            { Register: { } register } => ReleaseRegisterFence(register, release, context),
+            var sequence => ReleasePlainSequenceFence(sequence, release),
         };
     }
 
@@ -73,7 +73,7 @@ public sealed partial class SequenceTable
     /// space for a full backup and as many names again. Allowing new names removes the released entries.
     /// </remarks>
     internal bool IsFenceTableFullFor(string name) =>
-        Fences.Find(name).IsActive && !Fences.Contains(name) && Fences.NameCount > 2 * _limits.MaxSequences;
+        Fences.Find(name).IsActive && !Fences.Contains(name) && Fences.SequenceNameCount > 2 * _limits.MaxSequences;
 
     /// <summary>Whether this state shows that a name has issued a number.</summary>
     private bool HasIssuedNumbers(string name) =>
@@ -84,17 +84,17 @@ public sealed partial class SequenceTable
             var sequence => sequence.Row.LastId >= sequence.Row.Start,
         };
 
-    private CommandStatus ReleaseAll(ReleaseFenceCommand release)
+    private CommandStatus ReleaseAllFences(ReleaseFenceCommand release)
     {
         if (release.AllowNew)
         {
-            Fences.AllowNewNames();
+            Fences.AllowNewSequenceNames();
             return CommandStatus.Ok;
         }
 
         if (release.SkipCount == 0)
         {
-            Fences.ReleaseLatestRestore();
+            Fences.ReleaseFencesOfLatestRestore();
             return CommandStatus.Ok;
         }
 
@@ -106,16 +106,16 @@ public sealed partial class SequenceTable
                 && Fences.Find(sequence.Row.Name).State == FenceState.Fenced
             )
             .ToList();
-        if (!sequences.TrueForAll(sequence => sequence.Row.TrySkip(release.SkipCount, out _)))
+        if (!sequences.TrueForAll(sequence => sequence.Row.TrySkipIds(release.SkipCount, out _)))
         {
             return CommandStatus.SequenceExhausted;
         }
 
-        sequences.ForEach(sequence => ReleasePlainSequence(sequence, release));
+        sequences.ForEach(sequence => ReleasePlainSequenceFence(sequence, release));
         return CommandStatus.Ok;
     }
 
-    private CommandStatus ReleasePlainSequence(Sequence sequence, ReleaseFenceCommand release)
+    private CommandStatus ReleasePlainSequenceFence(Sequence sequence, ReleaseFenceCommand release)
     {
         if (release.AllowNew)
         {
@@ -131,8 +131,8 @@ public sealed partial class SequenceTable
         var row = sequence.Row;
         var succeeded =
             release.LastUsedId > 0
-                ? row.TrySkipPast(release.LastUsedId, out var next)
-                : row.TrySkip(release.SkipCount, out next);
+                ? row.TrySkipPastId(release.LastUsedId, out var next)
+                : row.TrySkipIds(release.SkipCount, out next);
         if (!succeeded)
         {
             return CommandStatus.SequenceExhausted;
@@ -143,12 +143,12 @@ public sealed partial class SequenceTable
         return CommandStatus.Ok;
     }
 
-    private CommandStatus ReleaseRegister(Register register, ReleaseFenceCommand release, CommandContext context)
+    private CommandStatus ReleaseRegisterFence(Register register, ReleaseFenceCommand release, CommandContext context)
     {
         if (release.LastUsedId > 0)
         {
             // A printed number may consist of digits only.
-            return Registers.ResumeAfterNumbers(
+            return Registers.ResumeAfterLastUsedNumbers(
                 register,
                 [release.LastUsedId.ToString(CultureInfo.InvariantCulture)],
                 context
@@ -173,7 +173,7 @@ public sealed partial class SequenceTable
     }
 
     /// <summary>Releases a name that has no sequence: the backup does not know it, or knows it as removed.</summary>
-    private CommandStatus ReleaseMissingSequence(ReleaseFenceCommand release, CommandContext context)
+    private CommandStatus ReleaseMissingSequenceFence(ReleaseFenceCommand release, CommandContext context)
     {
         var name = release.Name;
         if (release.AllowNew || release.SkipCount > 0)
@@ -215,7 +215,7 @@ public sealed partial class SequenceTable
                 sequence.Row with
                 {
                     LastId = release.LastUsedId,
-                    AssumedSettingsBackupMs = assumedSettingsBackupMs,
+                    RefenceOnRemovalBackupTimeMs = assumedSettingsBackupMs,
                 }
             );
         }

@@ -15,12 +15,12 @@ public sealed partial class SequenceTable : IStateFeature
     private readonly ContentHash _contentHash;
     private readonly StateLimits _limits;
     private readonly QuotaTable _quotas;
-    private readonly IdempotencyKeyStore _keys;
+    private readonly IdempotencyKeyStore _idempotencyKeys;
     private readonly SequenceTombstones _tombstones = new();
-    private Sequence? _lastLoaded;
+    private Sequence? _lastLoadedSequence;
 
     internal SequenceTable(ContentHash contentHash, StateLimits limits, QuotaTable quotas, IdempotencyKeyStore keys) =>
-        (_contentHash, _limits, _quotas, _keys, Fences) = (
+        (_contentHash, _limits, _quotas, _idempotencyKeys, Fences) = (
             contentHash,
             limits,
             quotas,
@@ -34,7 +34,7 @@ public sealed partial class SequenceTable : IStateFeature
 
     void IStateFeature.RemoveExpired(long timeMs) { }
 
-    CommandResult IStateFeature.Execute(in EncodedCommand command, CommandContext context)
+    CommandResult IStateFeature.ExecuteCommand(in EncodedCommand command, CommandContext context)
     {
         var fields = command.FieldReader;
         var request = SequenceCommandFields.Read(command.Kind, ref fields);
@@ -59,11 +59,11 @@ public sealed partial class SequenceTable : IStateFeature
         var hasKey = !request.IdempotencyKey.IsEmpty;
         if (
             hasKey
-            && sequence is { Register: null, Keys: { } keys }
+            && sequence is { Register: null, IdempotencyKeys: { } keys }
             && keys.TryFind(request.IdempotencyKey, context.TimeMs, out var keyRecord)
         )
         {
-            return ReplayOrRejectKey(sequence.Row, keyRecord, request);
+            return ReplayResultOrRejectKeyReuse(sequence.Row, keyRecord, request);
         }
 
         if (sequence?.Register is not null)
@@ -71,12 +71,12 @@ public sealed partial class SequenceTable : IStateFeature
             return CommandResult.FromStatus(CommandStatus.DateRequired);
         }
 
-        if (!CanIssue(request.Name, sequence, request.CreateIfMissing, out var rejection))
+        if (!CanIssueIds(request.Name, sequence, request.CreateIfMissing, out var rejection))
         {
             return rejection;
         }
 
-        if (_keys.CheckQuota(request.IdempotencyKey, context) is { } keyRejection)
+        if (_idempotencyKeys.CheckQuota(request.IdempotencyKey, context) is { } keyRejection)
         {
             return keyRejection;
         }
@@ -116,7 +116,7 @@ public sealed partial class SequenceTable : IStateFeature
     /// <summary>
     /// Whether a sequence gives ids, or is to be created for it: it may be unknown, removed, or wait after a restore.
     /// </summary>
-    internal bool CanIssue(
+    internal bool CanIssueIds(
         ReadOnlySpan<byte> name,
         Sequence? sequence,
         bool createIfMissing,
@@ -172,7 +172,7 @@ public sealed partial class SequenceTable : IStateFeature
             ) with
             {
                 AlreadyExisted = true,
-                Template = sequence.Register?.GetTemplate(PeriodRule.MinDate),
+                NumberTemplate = sequence.Register?.GetNumberTemplate(PeriodRule.MinDate),
             };
         }
 
@@ -190,7 +190,7 @@ public sealed partial class SequenceTable : IStateFeature
         // This sequence does not continue where the backup ended, so skipping IDs must not release its name.
         if (Fences.Contains(name) && Fences.Find(name) is { State: FenceState.Fenced } fence)
         {
-            Fences.RequireLastNumber(name, fence.BackupTimeMs);
+            Fences.FenceUntilLastNumberIsKnown(name, fence.BackupTimeMs);
         }
 
         var added = Create(name, request.Start, request.Step, retentionMs, context, out var removedNextId);
@@ -243,23 +243,23 @@ public sealed partial class SequenceTable : IStateFeature
             return CommandResult.FromStatus(CommandStatus.NotFound);
         }
 
-        if (sequence.Register?.NumberCount > 0)
+        if (sequence.Register?.RetainedNumberCount > 0)
         {
             return CommandResult.FromStatus(CommandStatus.RegisterNotEmpty);
         }
 
-        if (sequence.Keys is { } keys)
+        if (sequence.IdempotencyKeys is { } keys)
         {
-            _keys.RemoveTable(keys);
+            _idempotencyKeys.RemoveTable(keys);
         }
 
         var nextId = sequence.EffectiveState.NextId;
         sequence.Register?.OnRemoved();
         Fences.OnSequenceRemoved(sequence.Row.Name);
-        if (sequence.Row.AssumedSettingsBackupMs > 0)
+        if (sequence.Row.RefenceOnRemovalBackupTimeMs > 0)
         {
             // The operator is probably correcting the settings, and the removal discards the last ID that was stated.
-            Fences.RequireLastNumber(sequence.Row.Name, sequence.Row.AssumedSettingsBackupMs);
+            Fences.FenceUntilLastNumberIsKnown(sequence.Row.Name, sequence.Row.RefenceOnRemovalBackupTimeMs);
         }
 
         _contentHash.Remove(sequence.Row);
@@ -281,22 +281,22 @@ public sealed partial class SequenceTable : IStateFeature
     }
 
     /// <summary>Reads what a key got. One that has expired by this ordered time is not found.</summary>
-    public bool TryGetKey(string name, string key, long timeMs, out IdempotencyKeyInfo info)
+    public bool TryGetIdempotencyKeyInfo(string name, string key, long timeMs, out IdempotencyKeyInfo info)
     {
         info = default;
-        if (!TryFindKey(name, key, timeMs, out var sequence, out var record))
+        if (!TryFindIdempotencyKey(name, key, timeMs, out var sequence, out var record))
         {
             return false;
         }
 
-        var (request, first, expiresAtMs) = record.Read();
+        var (request, first, expiresAtMs) = record.ReadFields();
         var step = sequence.Row.Step;
         info = new IdempotencyKeyInfo(
             first,
             ComputeLastId(step, first, request.Count),
             step,
             expiresAtMs,
-            sequence.Register?.GetTemplate(request.Date),
+            sequence.Register?.GetNumberTemplate(request.Date),
             request.IsVoided
         );
         return true;
@@ -310,8 +310,8 @@ public sealed partial class SequenceTable : IStateFeature
         result = default;
         if (
             command is not NextIdsCommand { IdempotencyKey: { } key } next
-            || !TryFindKey(next.Name, key, timeMs, out var sequence, out var record)
-            || record.Read().Request != new RequestFingerprint(next.Count, next.CreateIfMissing)
+            || !TryFindIdempotencyKey(next.Name, key, timeMs, out var sequence, out var record)
+            || record.ReadFields().Request != new RequestFingerprint(next.Count, next.CreateIfMissing)
         )
         {
             return false;
@@ -327,28 +327,31 @@ public sealed partial class SequenceTable : IStateFeature
     public IReadOnlyList<SequenceState> List(string after, int limit) =>
         [.. _byName.EnumerateAfter(after).Take(limit).Select(sequence => sequence.EffectiveState)];
 
-    void IStateFeature.Capture(ICollection<ISnapshotSection> sections)
+    void IStateFeature.CaptureSnapshot(ICollection<ISnapshotSection> sections)
     {
-        var rows = new SequencesSnapshotSection.Row[_byName.Count];
+        var rows = new SequencesSnapshotSection.SequenceSnapshotEntry[_byName.Count];
         var index = 0;
         foreach (var sequence in _byName.All)
         {
-            rows[index++] = new SequencesSnapshotSection.Row(sequence.Row, sequence.Keys?.Capture() ?? default);
+            rows[index++] = new SequencesSnapshotSection.SequenceSnapshotEntry(
+                sequence.Row,
+                sequence.IdempotencyKeys?.CaptureSnapshot() ?? default
+            );
         }
 
         sections.Add(new SequencesSnapshotSection(rows));
         if (_tombstones.Count > 0)
         {
-            sections.Add(_tombstones.Capture());
+            sections.Add(_tombstones.CaptureSnapshot());
         }
 
-        if (Fences.Capture() is { } fences)
+        if (Fences.CaptureSnapshot() is { } fences)
         {
             sections.Add(fences);
         }
     }
 
-    bool? IStateFeature.TryLoad(
+    bool? IStateFeature.TryLoadSnapshotRecord(
         RecordKind kind,
         ref ByteReader fields,
         ReadOnlySpan<byte> record,
@@ -358,30 +361,33 @@ public sealed partial class SequenceTable : IStateFeature
         switch (kind)
         {
             case RecordKind.Sequence:
-                return SequenceState.Read(ref fields) is var sequence && !fields.HasFailed && TryLoad(sequence);
+                return SequenceState.Read(ref fields) is var sequence && !fields.HasFailed && TryLoadSequence(sequence);
             case RecordKind.SequenceKey:
                 fields.ReadBytes(fields.Remaining);
-                return TryLoadKey(record);
+                return TryLoadIdempotencyKey(record);
             case RecordKind.RemovedSequence:
                 return TombstoneRow.Read(ref fields) is var tombstone
                     && !fields.HasFailed
                     && TryLoadTombstone(tombstone, context.Position);
             case RecordKind.Fence:
-                return Fences.TryLoad(ref fields);
+                return Fences.TryLoadSnapshotRecord(ref fields);
             default:
                 return null;
         }
     }
 
     /// <summary>Takes a sequence out of an image; false when it does not come in the order of names.</summary>
-    private bool TryLoad(in SequenceState row)
+    private bool TryLoadSequence(in SequenceState row)
     {
-        if (IsFull || (_lastLoaded is not null && string.CompareOrdinal(_lastLoaded.Row.Name, row.Name) >= 0))
+        if (
+            IsFull
+            || (_lastLoadedSequence is not null && string.CompareOrdinal(_lastLoadedSequence.Row.Name, row.Name) >= 0)
+        )
         {
             return false;
         }
 
-        _lastLoaded = Add(row);
+        _lastLoadedSequence = Add(row);
         return true;
     }
 
@@ -390,44 +396,44 @@ public sealed partial class SequenceTable : IStateFeature
     /// </summary>
     private bool TryLoadTombstone(in TombstoneRow row, ulong position) =>
         _byName.Count + _tombstones.Count < _limits.MaxSequences
-        && row.Position <= position
+        && row.RemovedAtPosition <= position
         && !_byName.TryGet(row.Name, out _)
         && TryAddTombstone(row);
 
     /// <summary>
     /// Takes a key of the sequence loaded last out of an image; false when it does not come in the order of expiry.
     /// </summary>
-    private bool TryLoadKey(ReadOnlySpan<byte> bytes)
+    private bool TryLoadIdempotencyKey(ReadOnlySpan<byte> bytes)
     {
         if (
-            _lastLoaded is null
-            || _keys.IsFull
+            _lastLoadedSequence is null
+            || _idempotencyKeys.IsFull
             || !IdempotencyRecord.TryRead(bytes, out var record)
-            || !record.Read().Request.IsValid
+            || !record.ReadFields().Request.IsValid
         )
         {
             return false;
         }
 
-        var keys = _lastLoaded.GetOrCreateKeys();
+        var keys = _lastLoadedSequence.GetOrCreateIdempotencyKeys();
         if (keys.Count > 0 && keys.LastExpiryMs > record.ExpiresAtMs)
         {
             return false;
         }
 
-        _keys.Add(keys, record);
+        _idempotencyKeys.Add(keys, record);
         return true;
     }
 
     private bool IsFull => _byName.Count >= _limits.MaxSequences;
 
-    private static CommandResult ReplayOrRejectKey(
+    private static CommandResult ReplayResultOrRejectKeyReuse(
         in SequenceState row,
         IdempotencyRecord keyRecord,
         in SequenceCommandFields request
     )
     {
-        var (fingerprint, _, expiresAtMs) = keyRecord.Read();
+        var (fingerprint, _, expiresAtMs) = keyRecord.ReadFields();
         return fingerprint == new RequestFingerprint(request.Count, request.CreateIfMissing)
             ? CreateReplayedResult(row, keyRecord)
             : CommandResult.FromStatus(CommandStatus.IdempotencyKeyReused) with
@@ -438,7 +444,7 @@ public sealed partial class SequenceTable : IStateFeature
 
     private static CommandResult CreateReplayedResult(in SequenceState row, IdempotencyRecord keyRecord)
     {
-        var (request, first, expiresAtMs) = keyRecord.Read();
+        var (request, first, expiresAtMs) = keyRecord.ReadFields();
         return CreateSuccessResult(row.Step, first, request.Count, expiresAtMs) with { IsReplayedByKey = true };
     }
 
@@ -448,7 +454,7 @@ public sealed partial class SequenceTable : IStateFeature
             Status = CommandStatus.Ok,
             FirstValue = first,
             LastValue = ComputeLastId(step, first, count),
-            Step = step,
+            SequenceStep = step,
             KeyExpiresAtMs = keyExpiresAtMs,
         };
 
@@ -457,7 +463,7 @@ public sealed partial class SequenceTable : IStateFeature
         {
             Status = status,
             SequenceStart = row.Start,
-            Step = row.Step,
+            SequenceStep = row.Step,
             LastValue = row.LastId,
             KeyRetentionMs = row.KeyRetentionMs,
         };
@@ -476,12 +482,12 @@ public sealed partial class SequenceTable : IStateFeature
         CommandContext context
     )
     {
-        var keys = sequence.GetOrCreateKeys();
+        var keys = sequence.GetOrCreateIdempotencyKeys();
         var expiresAtMs = Math.Max(
             context.TimeMs + sequence.Row.KeyRetentionMs,
             keys.Count > 0 ? keys.LastExpiryMs : 0
         );
-        _keys.Add(
+        _idempotencyKeys.Add(
             keys,
             IdempotencyRecord.Create(
                 _scratch,
@@ -531,7 +537,7 @@ public sealed partial class SequenceTable : IStateFeature
 
     internal Sequence? Find(string name) => _byName.TryGet(name, out var sequence) ? sequence : null;
 
-    internal bool TryFindKey(
+    internal bool TryFindIdempotencyKey(
         string name,
         string key,
         long timeMs,
@@ -542,7 +548,7 @@ public sealed partial class SequenceTable : IStateFeature
         record = default;
         Span<byte> bytes = stackalloc byte[IdempotencyKeyRules.MaxLength];
         return _byName.TryGet(name, out sequence)
-            && sequence.Keys is { } keys
+            && sequence.IdempotencyKeys is { } keys
             && IdempotencyKeyRules.Validate(key) is null
             && keys.TryFind(bytes[..Encoding.ASCII.GetBytes(key, bytes)], timeMs, out record);
     }
@@ -556,7 +562,7 @@ internal sealed class Sequence(SequenceState row)
     /// </summary>
     public SequenceState Row = row;
 
-    public IdempotencyKeyTable? Keys { get; private set; }
+    public IdempotencyKeyTable? IdempotencyKeys { get; private set; }
 
     /// <summary>
     /// What became of its numbers, for those that are printed; null for ids that are no more than that.
@@ -567,5 +573,5 @@ internal sealed class Sequence(SequenceState row)
     public SequenceState EffectiveState =>
         Register?.LatestPeriod is { } newest ? Row with { LastId = newest.Row.LastId } : Row;
 
-    public IdempotencyKeyTable GetOrCreateKeys() => Keys ??= new IdempotencyKeyTable(Row.Name);
+    public IdempotencyKeyTable GetOrCreateIdempotencyKeys() => IdempotencyKeys ??= new IdempotencyKeyTable(Row.Name);
 }

@@ -11,7 +11,7 @@ internal sealed class SequenceTombstones
 {
     private readonly Dictionary<string, LinkedListNode<TombstoneRow>> _byName = [];
     private readonly Dictionary<ulong, LinkedList<TombstoneRow>> _byOwner = [];
-    private ulong _lastPosition;
+    private ulong _lastRemovalPosition;
 
     public int Count => _byName.Count;
 
@@ -28,7 +28,7 @@ internal sealed class SequenceTombstones
     /// <summary>Adds a name; false when it is there, or was not removed later than all others.</summary>
     public bool TryAdd(in TombstoneRow row)
     {
-        if (row.Position <= _lastPosition || _byName.ContainsKey(row.Name))
+        if (row.RemovedAtPosition <= _lastRemovalPosition || _byName.ContainsKey(row.Name))
         {
             return false;
         }
@@ -39,7 +39,7 @@ internal sealed class SequenceTombstones
         }
 
         _byName.Add(row.Name, rows.AddLast(row));
-        _lastPosition = row.Position;
+        _lastRemovalPosition = row.RemovedAtPosition;
         return true;
     }
 
@@ -73,7 +73,7 @@ internal sealed class SequenceTombstones
         return oldest;
     }
 
-    public TombstonesSnapshotSection Capture() => new([.. _byOwner.Values.SelectMany(rows => rows)]);
+    public TombstonesSnapshotSection CaptureSnapshot() => new([.. _byOwner.Values.SelectMany(rows => rows)]);
 }
 
 /// <summary>The removed names at one position. They are written in the order of their removal.</summary>
@@ -83,7 +83,7 @@ internal sealed class TombstonesSnapshotSection(TombstoneRow[] rows) : ISnapshot
 
     public void WriteTo(StateSnapshotWriter writer)
     {
-        Array.Sort(rows, static (x, y) => x.Position.CompareTo(y.Position));
+        Array.Sort(rows, static (x, y) => x.RemovedAtPosition.CompareTo(y.RemovedAtPosition));
         foreach (ref readonly var row in rows.AsSpan())
         {
             writer.WriteRecord(row);
@@ -94,14 +94,15 @@ internal sealed class TombstonesSnapshotSection(TombstoneRow[] rows) : ISnapshot
 /// <summary>
 /// A name that was removed: at which position, and the id with which its sequence would have gone on.
 /// </summary>
-internal readonly record struct TombstoneRow(ulong Position, string Name, long NextId, ulong OwnerId) : IStateRecord
+internal readonly record struct TombstoneRow(ulong RemovedAtPosition, string Name, long NextId, ulong OwnerId)
+    : IStateRecord
 {
     public void WriteTo(ByteWriter writer)
     {
         writer.WriteByte((byte)RecordKind.RemovedSequence);
-        writer.WriteUInt64(Position);
+        writer.WriteUInt64(RemovedAtPosition);
         writer.WriteByte((byte)Name.Length);
-        Encoding.ASCII.GetBytes(Name, writer.Reserve(Name.Length));
+        Encoding.ASCII.GetBytes(Name, writer.AppendSpan(Name.Length));
         writer.WriteUInt64((ulong)NextId);
         writer.WriteVarUInt64(OwnerId);
     }

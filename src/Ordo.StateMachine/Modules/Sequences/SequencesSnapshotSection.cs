@@ -3,7 +3,7 @@ using System;
 namespace Ordo.StateMachine;
 
 /// <summary>The sequences and their keys at one position. Rows are copies, keys are shared.</summary>
-internal sealed class SequencesSnapshotSection(SequencesSnapshotSection.Row[] rows) : ISnapshotSection
+internal sealed class SequencesSnapshotSection(SequencesSnapshotSection.SequenceSnapshotEntry[] rows) : ISnapshotSection
 {
     public RecordKind Kind => RecordKind.Sequence;
 
@@ -14,9 +14,12 @@ internal sealed class SequencesSnapshotSection(SequencesSnapshotSection.Row[] ro
         foreach (ref readonly var row in rows.AsSpan())
         {
             writer.WriteRecord(row.Sequence);
-            row.Keys.WriteTo(writer, IdempotencyKeyTable.ComputeHashSeed(row.Sequence.Name));
+            row.IdempotencyKeys.WriteTo(writer, IdempotencyKeyTable.ComputeHashSeed(row.Sequence.Name));
         }
     }
 
-    internal readonly record struct Row(SequenceState Sequence, KeyExpiryQueue.CapturedRange Keys);
+    internal readonly record struct SequenceSnapshotEntry(
+        SequenceState Sequence,
+        KeyExpiryQueue.KeyQueueSnapshot IdempotencyKeys
+    );
 }

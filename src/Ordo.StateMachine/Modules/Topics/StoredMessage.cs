@@ -19,7 +19,7 @@ public readonly record struct StoredMessage(
     internal const int MaxHeaderBytes = 1 + 9 + 7 + 7 + 8;
 
     /// <summary>Writes a record: kind, offset, the member's clock, the ordered time, owner, type and data.</summary>
-    internal static void Write(
+    internal static void WriteRecord(
         ByteWriter writer,
         long offset,
         long wallClockMs,
@@ -50,7 +50,7 @@ public readonly record struct StoredMessage(
     }
 
     /// <summary>When a message was ordered.</summary>
-    internal static long ReadTimeMs(ReadOnlySpan<byte> record)
+    internal static long ReadClusterTimeMs(ReadOnlySpan<byte> record)
     {
         var fields = CreateFieldReader(record);
         fields.ReadVarUInt64();

@@ -32,13 +32,13 @@ internal sealed class Topic(TopicRow row)
     /// <summary>A checkpoint whose parts are coming.</summary>
     public Checkpoint? PendingCheckpoint { get; set; }
 
-    public IdempotencyKeyTable? Keys { get; private set; }
+    public IdempotencyKeyTable? IdempotencyKeys { get; private set; }
 
     /// <summary>When the first message goes by its age; null when none does.</summary>
-    public ExpiryEntry? NextExpiry { get; set; }
+    public ExpiryEntry? NextMessageExpiry { get; set; }
 
     /// <summary>What the hashes of its records begin with, so that a record counts for this topic only.</summary>
-    public ulong HashSeed { get; } = IdempotencyKeyTable.ComputeHashSeed(GetKeyScopeName(row.Name));
+    public ulong HashSeed { get; } = IdempotencyKeyTable.ComputeHashSeed(GetIdempotencyScopeName(row.Name));
 
     /// <summary>
     /// The sum of the hashes of all that belongs to it, but for its row and its keys: what goes when it is removed.
@@ -58,10 +58,11 @@ internal sealed class Topic(TopicRow row)
         : Row.Retention.RequireCheckpoint ? 0
         : long.MaxValue;
 
-    public IdempotencyKeyTable GetOrCreateKeys() => Keys ??= new IdempotencyKeyTable(GetKeyScopeName(Row.Name));
+    public IdempotencyKeyTable GetOrCreateIdempotencyKeys() =>
+        IdempotencyKeys ??= new IdempotencyKeyTable(GetIdempotencyScopeName(Row.Name));
 
     /// <summary>The owner of its keys: no sequence has such a name.</summary>
-    private static string GetKeyScopeName(string name) => "/" + name;
+    private static string GetIdempotencyScopeName(string name) => "/" + name;
 }
 
 /// <summary>The stored cursor of a consumer.</summary>
@@ -75,7 +76,7 @@ internal readonly record struct ConsumerState(long NextOffset, ulong OwnerId);
 internal sealed record Checkpoint(ulong UploadId, long Offset)
 {
     /// <summary>What stands before the data of a part: kind, upload, number and owner.</summary>
-    public const int HeaderBytes = OwnerIdOffset + sizeof(ulong);
+    public const int PartHeaderBytes = OwnerIdOffset + sizeof(ulong);
 
     private const int OwnerIdOffset = 1 + sizeof(ulong) + sizeof(uint);
 
@@ -88,7 +89,7 @@ internal sealed record Checkpoint(ulong UploadId, long Offset)
     public ulong HashSum { get; private set; }
 
     public IEnumerable<ReadOnlyMemory<byte>> Parts =>
-        PartRecords.Select(static record => (ReadOnlyMemory<byte>)record.AsMemory(HeaderBytes));
+        PartRecords.Select(static record => (ReadOnlyMemory<byte>)record.AsMemory(PartHeaderBytes));
 
     /// <summary>Adds a part, and gives its hash.</summary>
     public ulong AddPart(byte[] record, ulong seed)
@@ -140,7 +141,7 @@ internal readonly record struct TopicRow(
     {
         writer.WriteByte((byte)RecordKind.Topic);
         writer.WriteByte((byte)Name.Length);
-        Encoding.ASCII.GetBytes(Name, writer.Reserve(Name.Length));
+        Encoding.ASCII.GetBytes(Name, writer.AppendSpan(Name.Length));
         writer.WriteUInt64(Id);
         writer.WriteUInt64((ulong)FirstOffset);
         writer.WriteUInt64((ulong)Retention.MaxMessages);

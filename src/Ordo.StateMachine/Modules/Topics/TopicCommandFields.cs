@@ -15,10 +15,10 @@ internal ref struct TopicCommandFields
     public ReadOnlySpan<byte> IdempotencyKey { get; private set; }
 
     /// <summary>Whether a publication creates the topic, a setting changes it, or a reader may go back.</summary>
-    public bool OptionFlag { get; private set; }
+    public bool CommandSpecificFlag { get; private set; }
 
     /// <summary>How many messages there are, or which part of a checkpoint, or how many parts.</summary>
-    public int Count { get; private set; }
+    public int CountOrPartIndex { get; private set; }
 
     /// <summary>
     /// The messages one behind the other (<see cref="ReadMessage"/>), or the bytes of a checkpoint's part.
@@ -86,27 +86,32 @@ internal ref struct TopicCommandFields
             CommandKind.Publish => new PublishCommand(
                 name,
                 DecodeMessages(),
-                OptionFlag,
+                CommandSpecificFlag,
                 IdempotencyKey.IsEmpty ? null : Encoding.ASCII.GetString(IdempotencyKey)
             ),
-            CommandKind.SetTopic => new SetTopicCommand(name, Retention, OptionFlag),
+            CommandKind.SetTopic => new SetTopicCommand(name, Retention, CommandSpecificFlag),
             CommandKind.RemoveTopic => new RemoveTopicCommand(name),
             CommandKind.SetConsumerOffset => new SetConsumerOffsetCommand(
                 name,
                 Encoding.ASCII.GetString(ConsumerName),
                 Offset,
-                OptionFlag,
+                CommandSpecificFlag,
                 TopicId
             ),
             CommandKind.SkipMessage => new SkipMessageCommand(name, Offset, TopicId),
-            CommandKind.CheckpointPart => new CheckpointPartCommand(name, UploadId, Count, Payload.ToArray()),
-            _ => new SealCheckpointCommand(name, UploadId, Count, Offset, TopicId),
+            CommandKind.CheckpointPart => new CheckpointPartCommand(
+                name,
+                UploadId,
+                CountOrPartIndex,
+                Payload.ToArray()
+            ),
+            _ => new SealCheckpointCommand(name, UploadId, CountOrPartIndex, Offset, TopicId),
         };
     }
 
     private readonly MessageContent[] DecodeMessages()
     {
-        var messages = new MessageContent[Count];
+        var messages = new MessageContent[CountOrPartIndex];
         var reader = new ByteReader(Payload);
         foreach (ref var message in messages.AsSpan())
         {
@@ -119,24 +124,24 @@ internal ref struct TopicCommandFields
 
     private bool ReadPublish(scoped ref ByteReader reader)
     {
-        OptionFlag = reader.ReadBool();
+        CommandSpecificFlag = reader.ReadBool();
         IdempotencyKey = reader.ReadLengthPrefixedBytes();
-        Count = reader.ReadBoundedInt32(TopicRules.MaxBatchSize);
+        CountOrPartIndex = reader.ReadBoundedInt32(TopicRules.MaxBatchSize);
         Payload = reader.ReadBytes(reader.Remaining);
         var messages = new ByteReader(Payload);
-        for (var remaining = Count; remaining > 0; remaining--)
+        for (var remaining = CountOrPartIndex; remaining > 0; remaining--)
         {
             ReadMessage(ref messages, out _, out _);
         }
 
-        return Count > 0
+        return CountOrPartIndex > 0
             && messages.IsFullyConsumed
             && (IdempotencyKey.IsEmpty || IdempotencyKeyRules.IsValid(IdempotencyKey));
     }
 
     private bool ReadRetention(scoped ref ByteReader reader)
     {
-        OptionFlag = reader.ReadBool();
+        CommandSpecificFlag = reader.ReadBool();
         Retention = new TopicRetention(
             (long)reader.ReadVarUInt64(),
             (long)reader.ReadVarUInt64(),
@@ -150,7 +155,7 @@ internal ref struct TopicCommandFields
     {
         ConsumerName = reader.ReadLengthPrefixedBytes();
         Offset = (long)reader.ReadVarUInt64();
-        OptionFlag = reader.ReadBool();
+        CommandSpecificFlag = reader.ReadBool();
         TopicId = reader.ReadVarUInt64();
         return SequenceName.IsValid(ConsumerName) && Offset >= 0;
     }
@@ -165,7 +170,7 @@ internal ref struct TopicCommandFields
     private bool ReadCheckpointPart(scoped ref ByteReader reader)
     {
         UploadId = reader.ReadUInt64();
-        Count = reader.ReadBoundedInt32(int.MaxValue);
+        CountOrPartIndex = reader.ReadBoundedInt32(int.MaxValue);
         Payload = reader.ReadLengthPrefixedBytes();
         return Payload.Length <= TopicRules.MaxCheckpointPartBytes;
     }
@@ -173,7 +178,7 @@ internal ref struct TopicCommandFields
     private bool ReadCheckpointSeal(scoped ref ByteReader reader)
     {
         UploadId = reader.ReadUInt64();
-        Count = reader.ReadBoundedInt32(int.MaxValue);
+        CountOrPartIndex = reader.ReadBoundedInt32(int.MaxValue);
         return ReadOffset(ref reader);
     }
 }

@@ -14,11 +14,11 @@ public static class TopicIds
     public const ulong Max = (1UL << 53) - 1;
 
     /// <summary>2⁵³ divided by the golden ratio. It is odd, so different clocks have different products.</summary>
-    private const ulong Multiplier = 0x13C6EF372FE94F;
+    private const ulong HashMultiplier = 0x13C6EF372FE94F;
 
     /// <summary>Returns the ID of a new topic, from 1 to <see cref="Max"/>.</summary>
     /// <param name="position">The log position of the command that creates the topic.</param>
     /// <param name="wallClockMs">The wall clock in that command, in Unix milliseconds.</param>
     public static ulong Create(ulong position, long wallClockMs) =>
-        Math.Max(1, unchecked(position + ((ulong)wallClockMs * Multiplier)) & Max);
+        Math.Max(1, unchecked(position + ((ulong)wallClockMs * HashMultiplier)) & Max);
 }

@@ -14,17 +14,17 @@ public sealed partial class TopicTable
 
     private const int MaxPageBytes = 256 * 1024; // Enough for one efficient write, and little for a reader that pauses.
 
-    private Topic? _lastLoaded;
+    private Topic? _lastLoadedTopic;
 
     /// <summary>
     /// Ties an offset without a topic ID to the topic that has the name now. A read does this before it waits, so that
     /// it notices if the topic is replaced in the meantime.
     /// </summary>
-    public TopicCursor BindCursor(string name, TopicCursor cursor) =>
+    public TopicCursor BindCursorToTopicId(string name, TopicCursor cursor) =>
         cursor.TopicId == 0 && _topics.TryGet(name, out var topic) ? cursor with { TopicId = topic.Row.Id } : cursor;
 
     /// <summary>Reads from a cursor. Returns null if the cursor is exactly at the end of the topic.</summary>
-    public TopicPage? Read(string name, TopicCursor cursor, int limit = MaxPageMessages)
+    public TopicPage? ReadPage(string name, TopicCursor cursor, int limit = MaxPageMessages)
     {
         if (!_topics.TryGet(name, out var topic))
         {
@@ -115,9 +115,9 @@ public sealed partial class TopicTable
         if (
             command is not PublishCommand { IdempotencyKey: { } key } publish
             || !_topics.TryGet(publish.Topic, out var topic)
-            || topic.Keys is not { } keys
+            || topic.IdempotencyKeys is not { } keys
             || !keys.TryFind(bytes[..Encoding.ASCII.GetBytes(key, bytes)], timeMs, out var keyRecord)
-            || keyRecord.Read().Request.PackedValue != digest
+            || keyRecord.ReadFields().Request.PackedValue != digest
         )
         {
             return false;
@@ -127,17 +127,19 @@ public sealed partial class TopicTable
         return true;
     }
 
-    void IStateFeature.Capture(ICollection<ISnapshotSection> sections)
+    void IStateFeature.CaptureSnapshot(ICollection<ISnapshotSection> sections)
     {
         if (Count > 0)
         {
             sections.Add(
-                new TopicsSnapshotSection([.. _topics.EnumerateAfter("").Select(TopicsSnapshotSection.Row.FromTopic)])
+                new TopicsSnapshotSection([
+                    .. _topics.EnumerateAfter("").Select(TopicsSnapshotSection.TopicSnapshotEntry.FromTopic),
+                ])
             );
         }
     }
 
-    bool? IStateFeature.TryLoad(
+    bool? IStateFeature.TryLoadSnapshotRecord(
         RecordKind kind,
         ref ByteReader fields,
         ReadOnlySpan<byte> record,
@@ -146,15 +148,15 @@ public sealed partial class TopicTable
     {
         if (kind == RecordKind.Topic)
         {
-            return TopicRow.Read(ref fields) is var row && !fields.HasFailed && TryLoad(row);
+            return TopicRow.Read(ref fields) is var row && !fields.HasFailed && TryLoadTopic(row);
         }
 
-        return kind < RecordKind.Topic || _lastLoaded is not { } topic
+        return kind < RecordKind.Topic || _lastLoadedTopic is not { } topic
             ? null
             : kind switch
             {
                 RecordKind.Message => TryLoadMessage(topic, record, ref fields),
-                RecordKind.TopicKey => TryLoadKey(topic, record, ref fields),
+                RecordKind.TopicKey => TryLoadIdempotencyKey(topic, record, ref fields),
                 RecordKind.Consumer => TryLoadConsumer(topic, ref fields),
                 RecordKind.SkippedMessage => TryLoadSkippedOffset(topic, (long)fields.ReadUInt64()),
                 RecordKind.CheckpointPart => TryLoadCheckpointPart(topic, record, ref fields),
@@ -167,14 +169,14 @@ public sealed partial class TopicTable
             };
     }
 
-    private bool TryLoad(TopicRow row)
+    private bool TryLoadTopic(TopicRow row)
     {
         var isValid =
             Count < _limits.MaxTopics
-            && (_lastLoaded is not { } last || string.CompareOrdinal(last.Row.Name, row.Name) < 0);
+            && (_lastLoadedTopic is not { } last || string.CompareOrdinal(last.Row.Name, row.Name) < 0);
         if (isValid)
         {
-            _lastLoaded = Add(row);
+            _lastLoadedTopic = Add(row);
         }
 
         return isValid;
@@ -190,9 +192,9 @@ public sealed partial class TopicTable
             return false;
         }
 
-        AddHashes(topic, ContentHash.Compute(record, topic.HashSeed));
+        AddToContentHash(topic, ContentHash.Compute(record, topic.HashSeed));
         topic.Messages.Add(record);
-        ChargeBytes(topic, StoredMessage.ReadOwnerId(record), record.Length);
+        ChargeMessageQuota(topic, StoredMessage.ReadOwnerId(record), record.Length);
         if (isFirst)
         {
             UpdateTrimSchedule(topic);
@@ -201,16 +203,16 @@ public sealed partial class TopicTable
         return true;
     }
 
-    private bool TryLoadKey(Topic topic, ReadOnlySpan<byte> record, ref ByteReader fields)
+    private bool TryLoadIdempotencyKey(Topic topic, ReadOnlySpan<byte> record, ref ByteReader fields)
     {
         fields.ReadBytes(fields.Remaining);
         var isValid =
             IdempotencyRecord.TryRead(record, out var key)
-            && !_keys.IsFull
-            && (topic.Keys is not { Count: > 0 } keys || keys.LastExpiryMs <= key.ExpiresAtMs);
+            && !_idempotencyKeys.IsFull
+            && (topic.IdempotencyKeys is not { Count: > 0 } keys || keys.LastExpiryMs <= key.ExpiresAtMs);
         if (isValid)
         {
-            _keys.Add(topic.GetOrCreateKeys(), key);
+            _idempotencyKeys.Add(topic.GetOrCreateIdempotencyKeys(), key);
         }
 
         return isValid;
@@ -241,7 +243,7 @@ public sealed partial class TopicTable
             && topic.SkippedOffsets.Add(offset);
         if (isValid)
         {
-            AddHashes(topic, ComputeHash(topic, offset));
+            AddToContentHash(topic, ComputeRecordHash(topic, offset));
         }
 
         return isValid;

@@ -14,7 +14,7 @@ public sealed partial class TopicTable : IStateFeature
     /// Checkpoints may exceed the quota by this much. A checkpoint allows messages to be trimmed, so it must still fit
     /// when messages use the whole quota.
     /// </summary>
-    private const int CheckpointExtraPercent = 25;
+    private const int CheckpointQuotaOveragePercent = 25;
 
     private readonly NameIndex<Topic> _topics = new();
     private readonly SortedSet<ExpiryEntry> _expiryQueue = []; // Topics whose first message goes by its age, the next one first.
@@ -23,7 +23,7 @@ public sealed partial class TopicTable : IStateFeature
     private readonly ContentHash _contentHash;
     private readonly StateLimits _limits;
     private readonly QuotaTable _quotas;
-    private readonly IdempotencyKeyStore _keys;
+    private readonly IdempotencyKeyStore _idempotencyKeys;
     private readonly HashSet<string> _changedTopics;
 
     internal TopicTable(
@@ -32,7 +32,14 @@ public sealed partial class TopicTable : IStateFeature
         QuotaTable quotas,
         IdempotencyKeyStore keys,
         HashSet<string> changedTopics
-    ) => (_contentHash, _limits, _quotas, _keys, _changedTopics) = (contentHash, limits, quotas, keys, changedTopics);
+    ) =>
+        (_contentHash, _limits, _quotas, _idempotencyKeys, _changedTopics) = (
+            contentHash,
+            limits,
+            quotas,
+            keys,
+            changedTopics
+        );
 
     public int Count => _topics.Count;
 
@@ -52,7 +59,7 @@ public sealed partial class TopicTable : IStateFeature
         }
     }
 
-    CommandResult IStateFeature.Execute(in EncodedCommand command, CommandContext context)
+    CommandResult IStateFeature.ExecuteCommand(in EncodedCommand command, CommandContext context)
     {
         var fields = command.FieldReader;
         var request = TopicCommandFields.Read(command.Kind, ref fields);
@@ -88,7 +95,7 @@ public sealed partial class TopicTable : IStateFeature
     /// </summary>
     /// <param name="position">The first of as many unused log positions as there are topics.</param>
     /// <param name="wallClockMs">The time of the restore, in Unix milliseconds.</param>
-    internal void RegenerateIds(ulong position, long wallClockMs)
+    internal void RegenerateTopicIds(ulong position, long wallClockMs)
     {
         foreach (var topic in _topics.EnumerateAfter(""))
         {
@@ -101,37 +108,37 @@ public sealed partial class TopicTable : IStateFeature
     {
         var topic = _topics.Find(request.Name);
         if (
-            topic?.Keys is { } keys
+            topic?.IdempotencyKeys is { } keys
             && !request.IdempotencyKey.IsEmpty
             && keys.TryFind(request.IdempotencyKey, context.TimeMs, out var keyRecord)
         )
         {
-            return keyRecord.Read().Request.PackedValue == digest
-                ? CreateReplayedResult(keyRecord, request.Count)
+            return keyRecord.ReadFields().Request.PackedValue == digest
+                ? CreateReplayedResult(keyRecord, request.CountOrPartIndex)
                 : CommandResult.FromStatus(CommandStatus.IdempotencyKeyReused) with
                 {
                     KeyExpiresAtMs = keyRecord.ExpiresAtMs,
                 };
         }
 
-        if (topic is null && !request.OptionFlag)
+        if (topic is null && !request.CommandSpecificFlag)
         {
             return CommandResult.FromStatus(CommandStatus.NotFound);
         }
 
-        var quotaResult = _keys.CheckQuota(request.IdempotencyKey, context)
+        var quotaResult = _idempotencyKeys.CheckQuota(request.IdempotencyKey, context)
             ?? (topic is null ? CheckTopicQuota(request.Name.Length, context) : null)
-            ?? ReserveForMessages(topic, request, context);
+            ?? ReserveQuotaForMessages(topic, request, context);
         if (quotaResult is { } rejection)
         {
             return rejection;
         }
 
-        topic ??= AddNew(Encoding.ASCII.GetString(request.Name), retention: default, wallClockMs, context);
+        topic ??= AddNewTopic(Encoding.ASCII.GetString(request.Name), retention: default, wallClockMs, context);
         var first = topic.Messages.NextOffset;
-        Append(topic, request, wallClockMs, context);
+        AppendMessages(topic, request, wallClockMs, context);
         var excess = ComputeRetentionExcess(topic, 0, 0, context.TimeMs).Messages;
-        if (excess > 0 || topic.Messages.Count == request.Count)
+        if (excess > 0 || topic.Messages.Count == request.CountOrPartIndex)
         {
             TrimMessages(topic, excess); // Otherwise the first message is the one that it was.
         }
@@ -141,7 +148,7 @@ public sealed partial class TopicTable : IStateFeature
             Status = CommandStatus.Ok,
             FirstValue = first,
             LastValue = topic.LastOffset,
-            Step = 1,
+            SequenceStep = 1,
             KeyExpiresAtMs = StoreIdempotencyKey(topic, request.IdempotencyKey, digest, first, context),
         };
     }
@@ -149,15 +156,15 @@ public sealed partial class TopicTable : IStateFeature
     private CommandResult? CheckTopicQuota(int nameLength, CommandContext context) =>
         _quotas.CheckQuota(QuotaResource.Topics, context.User, MemoryFootprint.ForTopic(nameLength));
 
-    private void Append(Topic topic, in TopicCommandFields request, long wallClockMs, CommandContext context)
+    private void AppendMessages(Topic topic, in TopicCommandFields request, long wallClockMs, CommandContext context)
     {
         var reader = new ByteReader(request.Payload);
         var bytesBefore = topic.Messages.Bytes;
-        for (var remaining = request.Count; remaining > 0; remaining--)
+        for (var remaining = request.CountOrPartIndex; remaining > 0; remaining--)
         {
             TopicCommandFields.ReadMessage(ref reader, out var type, out var data);
             _scratch.Clear();
-            StoredMessage.Write(
+            StoredMessage.WriteRecord(
                 _scratch,
                 topic.Messages.NextOffset,
                 wallClockMs,
@@ -166,11 +173,11 @@ public sealed partial class TopicTable : IStateFeature
                 type,
                 data
             );
-            AddHashes(topic, ContentHash.Compute(_scratch.WrittenSpan, topic.HashSeed));
+            AddToContentHash(topic, ContentHash.Compute(_scratch.WrittenSpan, topic.HashSeed));
             topic.Messages.Add(_scratch.WrittenSpan);
         }
 
-        ChargeBytes(topic, context.OwnerId, topic.Messages.Bytes - bytesBefore);
+        ChargeMessageQuota(topic, context.OwnerId, topic.Messages.Bytes - bytesBefore);
         _changedTopics.Add(topic.Row.Name);
     }
 
@@ -180,19 +187,19 @@ public sealed partial class TopicTable : IStateFeature
     private CommandResult CreateOrUpdate(in TopicCommandFields request, long wallClockMs, CommandContext context)
     {
         var name = Encoding.ASCII.GetString(request.Name);
-        if (request.OptionFlag && !context.IsAdminOf(name))
+        if (request.CommandSpecificFlag && !context.IsAdminOf(name))
         {
             return CommandResult.FromStatus(CommandStatus.Forbidden);
         }
 
         if (_topics.Find(request.Name) is not { } topic)
         {
-            return request.OptionFlag
+            return request.CommandSpecificFlag
                 ? CommandResult.FromStatus(CommandStatus.NotFound)
                 : Create(name, request.Retention, wallClockMs, context);
         }
 
-        if (!request.OptionFlag)
+        if (!request.CommandSpecificFlag)
         {
             return CommandResult.FromStatus(
                 topic.Row.Retention == request.Retention ? CommandStatus.Ok : CommandStatus.ConfigurationMismatch
@@ -221,15 +228,15 @@ public sealed partial class TopicTable : IStateFeature
             return rejection;
         }
 
-        AddNew(name, retention, wallClockMs, context);
+        AddNewTopic(name, retention, wallClockMs, context);
         return CommandResult.FromStatus(CommandStatus.Ok);
     }
 
     private CommandStatus Remove(Topic topic)
     {
-        if (topic.Keys is { } keys)
+        if (topic.IdempotencyKeys is { } keys)
         {
-            _keys.RemoveTable(keys);
+            _idempotencyKeys.RemoveTable(keys);
         }
 
         _contentHash.Remove(topic.Row);
@@ -237,7 +244,7 @@ public sealed partial class TopicTable : IStateFeature
         _quotas.Refund(QuotaResource.Topics, topic.Row.OwnerId, MemoryFootprint.ForTopic(topic.Row.Name.Length));
         foreach (var checkpoint in topic.Checkpoints.Append(topic.PendingCheckpoint).OfType<Checkpoint>())
         {
-            RefundCheckpoint(topic, checkpoint);
+            RefundCheckpointQuota(topic, checkpoint);
         }
 
         foreach (var (owner, bytes) in topic.BytesByOwner)
@@ -251,7 +258,7 @@ public sealed partial class TopicTable : IStateFeature
         }
 
         _trimmableTopics.Remove(topic.Row.Name);
-        if (topic.NextExpiry is { } expiry)
+        if (topic.NextMessageExpiry is { } expiry)
         {
             _expiryQueue.Remove(expiry);
         }
@@ -289,13 +296,13 @@ public sealed partial class TopicTable : IStateFeature
             return CommandResult.FromStatus(CommandStatus.Ok);
         }
 
-        if (!request.OptionFlag && request.Offset <= consumer.NextOffset && request.Offset > 0)
+        if (!request.CommandSpecificFlag && request.Offset <= consumer.NextOffset && request.Offset > 0)
         {
             return CommandResult.FromStatus(CommandStatus.Ok); // An acknowledgment that arrived late.
         }
 
         topic.Consumers.Remove(name);
-        RemoveHashes(topic, ComputeHash(topic, name, consumer));
+        RemoveFromContentHash(topic, ComputeRecordHash(topic, name, consumer));
         _quotas.Refund(QuotaResource.Consumers, consumer.OwnerId, MemoryFootprint.ForConsumer(name.Length));
         if (request.Offset > 0)
         {
@@ -308,7 +315,7 @@ public sealed partial class TopicTable : IStateFeature
     private void AddConsumer(Topic topic, string name, ConsumerState consumer)
     {
         topic.Consumers.Add(name, consumer);
-        AddHashes(topic, ComputeHash(topic, name, consumer));
+        AddToContentHash(topic, ComputeRecordHash(topic, name, consumer));
         _quotas.Charge(QuotaResource.Consumers, consumer.OwnerId, MemoryFootprint.ForConsumer(name.Length));
     }
 
@@ -326,7 +333,7 @@ public sealed partial class TopicTable : IStateFeature
 
         if (topic.SkippedOffsets.Add(offset))
         {
-            AddHashes(topic, ComputeHash(topic, offset));
+            AddToContentHash(topic, ComputeRecordHash(topic, offset));
             _changedTopics.Add(topic.Row.Name);
         }
 
@@ -335,16 +342,19 @@ public sealed partial class TopicTable : IStateFeature
 
     private CommandResult AddCheckpointPart(Topic topic, in TopicCommandFields request, CommandContext context)
     {
-        var pendingUpload = request.Count == 0 ? null : topic.PendingCheckpoint;
+        var pendingUpload = request.CountOrPartIndex == 0 ? null : topic.PendingCheckpoint;
         if (
-            request.Count > 0
-            && (pendingUpload?.UploadId != request.UploadId || pendingUpload.PartRecords.Count != request.Count)
+            request.CountOrPartIndex > 0
+            && (
+                pendingUpload?.UploadId != request.UploadId
+                || pendingUpload.PartRecords.Count != request.CountOrPartIndex
+            )
         )
         {
             return CommandResult.FromStatus(CommandStatus.CheckpointIncomplete);
         }
 
-        long bytes = Checkpoint.HeaderBytes + request.Payload.Length;
+        long bytes = Checkpoint.PartHeaderBytes + request.Payload.Length;
         if ((pendingUpload?.Bytes ?? 0) + bytes > TopicRules.MaxCheckpointBytes + TopicRules.MaxCheckpointPartBytes)
         {
             return CommandResult.FromStatus(CommandStatus.MessageQuotaExceeded);
@@ -355,7 +365,7 @@ public sealed partial class TopicTable : IStateFeature
                 QuotaResource.Topics,
                 context.User,
                 MemoryFootprint.CheckpointPart,
-                CheckpointExtraPercent
+                CheckpointQuotaOveragePercent
             ) is
             { } tooManyParts
         )
@@ -373,12 +383,12 @@ public sealed partial class TopicTable : IStateFeature
 
         // Trimming covered messages comes first. Only what still does not fit may exceed the quota.
         if (
-            ReserveBytes(topic, bytes, context) is not null
+            TrimToFitQuota(topic, bytes, context) is not null
             && _quotas.CheckQuota(
                 QuotaResource.Messages,
                 context.User,
                 MemoryFootprint.ForMessages(bytes),
-                CheckpointExtraPercent
+                CheckpointQuotaOveragePercent
             )
                 is { } rejection
         )
@@ -394,7 +404,7 @@ public sealed partial class TopicTable : IStateFeature
         var record = Checkpoint.CreatePartRecord(
             _scratch,
             request.UploadId,
-            request.Count,
+            request.CountOrPartIndex,
             context.OwnerId,
             request.Payload
         );
@@ -405,8 +415,8 @@ public sealed partial class TopicTable : IStateFeature
     private void AddCheckpointPart(Topic topic, ulong uploadId, byte[] record)
     {
         topic.PendingCheckpoint ??= new Checkpoint(uploadId, Offset: 0);
-        AddHashes(topic, topic.PendingCheckpoint.AddPart(record, topic.HashSeed));
-        ChargeBytes(topic, Checkpoint.ReadOwnerId(record), record.Length);
+        AddToContentHash(topic, topic.PendingCheckpoint.AddPart(record, topic.HashSeed));
+        ChargeMessageQuota(topic, Checkpoint.ReadOwnerId(record), record.Length);
         _quotas.Charge(QuotaResource.Topics, Checkpoint.ReadOwnerId(record), MemoryFootprint.CheckpointPart);
     }
 
@@ -415,7 +425,7 @@ public sealed partial class TopicTable : IStateFeature
         if (
             topic.PendingCheckpoint is not { } upload
             || upload.UploadId != request.UploadId
-            || upload.PartRecords.Count != request.Count
+            || upload.PartRecords.Count != request.CountOrPartIndex
         )
         {
             return CommandStatus.CheckpointIncomplete;
@@ -442,8 +452,8 @@ public sealed partial class TopicTable : IStateFeature
         {
             var oldest = topic.Checkpoints[0];
             topic.Checkpoints.RemoveAt(0);
-            RemoveHashes(topic, oldest.HashSum + ComputeHash(topic, oldest));
-            RefundCheckpoint(topic, oldest);
+            RemoveFromContentHash(topic, oldest.HashSum + ComputeRecordHash(topic, oldest));
+            RefundCheckpointQuota(topic, oldest);
         }
 
         TrimMessages(topic, ComputeRetentionExcess(topic, 0, 0, timeMs).Messages);
@@ -455,15 +465,15 @@ public sealed partial class TopicTable : IStateFeature
         var @sealed = upload with { Offset = offset };
         topic.Checkpoints.Add(@sealed);
         topic.PendingCheckpoint = null;
-        AddHashes(topic, ComputeHash(topic, @sealed));
+        AddToContentHash(topic, ComputeRecordHash(topic, @sealed));
     }
 
     private void DiscardPendingCheckpoint(Topic topic)
     {
         if (topic.PendingCheckpoint is { } upload)
         {
-            RemoveHashes(topic, upload.HashSum);
-            RefundCheckpoint(topic, upload);
+            RemoveFromContentHash(topic, upload.HashSum);
+            RefundCheckpointQuota(topic, upload);
             topic.PendingCheckpoint = null;
         }
     }
@@ -497,7 +507,7 @@ public sealed partial class TopicTable : IStateFeature
                 );
             if (
                 !exceedsRetention
-                && (retention.MaxAgeMs == 0 || StoredMessage.ReadTimeMs(record) + retention.MaxAgeMs > timeMs)
+                && (retention.MaxAgeMs == 0 || StoredMessage.ReadClusterTimeMs(record) + retention.MaxAgeMs > timeMs)
             )
             {
                 break;
@@ -512,19 +522,24 @@ public sealed partial class TopicTable : IStateFeature
 
     /// <summary>Checks that new messages fit the quota. What retention would trim for them counts as free.</summary>
     /// <returns>The result that rejects the command, or null if the messages fit.</returns>
-    private CommandResult? ReserveForMessages(Topic? topic, in TopicCommandFields request, CommandContext context)
+    private CommandResult? ReserveQuotaForMessages(Topic? topic, in TopicCommandFields request, CommandContext context)
     {
-        long bytes = request.Payload.Length + (request.Count * StoredMessage.MaxHeaderBytes);
+        long bytes = request.Payload.Length + (request.CountOrPartIndex * StoredMessage.MaxHeaderBytes);
         if (topic is null)
         {
-            return ReserveBytes(topic, bytes, context);
+            return TrimToFitQuota(topic, bytes, context);
         }
 
-        var (excess, freed) = ComputeRetentionExcess(topic, request.Count, request.Payload.Length, context.TimeMs);
+        var (excess, freed) = ComputeRetentionExcess(
+            topic,
+            request.CountOrPartIndex,
+            request.Payload.Length,
+            context.TimeMs
+        );
         if (topic.Checkpoints.Count > 0)
         {
             TrimMessages(topic, excess); // A checkpoint covers them, so they may be trimmed even if the command is rejected.
-            return ReserveBytes(topic, bytes, context);
+            return TrimToFitQuota(topic, bytes, context);
         }
 
         // Trimming another user's messages frees the cluster's quota, but not this user's share.
@@ -537,7 +552,7 @@ public sealed partial class TopicTable : IStateFeature
             return rejection;
         }
 
-        return ReserveBytes(topic, bytes - freed, context with { User = null });
+        return TrimToFitQuota(topic, bytes - freed, context with { User = null });
     }
 
     /// <summary>Returns the bytes that an owner has among the oldest messages of a topic.</summary>
@@ -558,7 +573,7 @@ public sealed partial class TopicTable : IStateFeature
     /// This topic is trimmed first. For a user's share, only that user's own messages in this topic are trimmed.
     /// </remarks>
     /// <returns>The result that rejects the command, or null if the bytes fit.</returns>
-    private CommandResult? ReserveBytes(Topic? topic, long bytes, CommandContext context)
+    private CommandResult? TrimToFitQuota(Topic? topic, long bytes, CommandContext context)
     {
         while (
             _quotas.CheckQuota(QuotaResource.Messages, context.User, MemoryFootprint.ForMessages(bytes))
@@ -591,7 +606,7 @@ public sealed partial class TopicTable : IStateFeature
     }
 
     /// <summary>Accounts for messages or checkpoint parts that were added, or removed if negative.</summary>
-    private void ChargeBytes(Topic topic, ulong owner, long bytes)
+    private void ChargeMessageQuota(Topic topic, ulong owner, long bytes)
     {
         _quotas.Charge(QuotaResource.Messages, owner, MemoryFootprint.ForMessages(bytes));
         if ((CollectionsMarshal.GetValueRefOrAddDefault(topic.BytesByOwner, owner, out _) += bytes) == 0)
@@ -600,11 +615,11 @@ public sealed partial class TopicTable : IStateFeature
         }
     }
 
-    private void RefundCheckpoint(Topic topic, Checkpoint checkpoint)
+    private void RefundCheckpointQuota(Topic topic, Checkpoint checkpoint)
     {
         foreach (var part in checkpoint.PartRecords)
         {
-            ChargeBytes(topic, Checkpoint.ReadOwnerId(part), -part.Length);
+            ChargeMessageQuota(topic, Checkpoint.ReadOwnerId(part), -part.Length);
             _quotas.Refund(QuotaResource.Topics, Checkpoint.ReadOwnerId(part), MemoryFootprint.CheckpointPart);
         }
     }
@@ -615,11 +630,11 @@ public sealed partial class TopicTable : IStateFeature
         for (var remaining = count; remaining > 0; remaining--)
         {
             var record = log[log.FirstOffset].Span;
-            RemoveHashes(topic, ContentHash.Compute(record, topic.HashSeed));
-            ChargeBytes(topic, StoredMessage.ReadOwnerId(record), -record.Length);
+            RemoveFromContentHash(topic, ContentHash.Compute(record, topic.HashSeed));
+            ChargeMessageQuota(topic, StoredMessage.ReadOwnerId(record), -record.Length);
             if (topic.SkippedOffsets.Remove(log.FirstOffset))
             {
-                RemoveHashes(topic, ComputeHash(topic, log.FirstOffset));
+                RemoveFromContentHash(topic, ComputeRecordHash(topic, log.FirstOffset));
             }
 
             log.RemoveFirst();
@@ -646,14 +661,14 @@ public sealed partial class TopicTable : IStateFeature
                 : _trimmableTopics.Remove(topic.Row.Name);
         ExpiryEntry? expiry =
             canTrim && maxAgeMs > 0
-                ? new ExpiryEntry(StoredMessage.ReadTimeMs(log[log.FirstOffset].Span) + maxAgeMs, topic.Row.Name)
+                ? new ExpiryEntry(StoredMessage.ReadClusterTimeMs(log[log.FirstOffset].Span) + maxAgeMs, topic.Row.Name)
                 : null;
-        if (expiry == topic.NextExpiry)
+        if (expiry == topic.NextMessageExpiry)
         {
             return;
         }
 
-        if (topic.NextExpiry is { } previous)
+        if (topic.NextMessageExpiry is { } previous)
         {
             _expiryQueue.Remove(previous);
         }
@@ -663,10 +678,10 @@ public sealed partial class TopicTable : IStateFeature
             _expiryQueue.Add(next);
         }
 
-        topic.NextExpiry = expiry;
+        topic.NextMessageExpiry = expiry;
     }
 
-    private Topic AddNew(string name, TopicRetention retention, long wallClockMs, CommandContext context) =>
+    private Topic AddNewTopic(string name, TopicRetention retention, long wallClockMs, CommandContext context) =>
         Add(
             new TopicRow(
                 name,
@@ -683,18 +698,18 @@ public sealed partial class TopicTable : IStateFeature
         _topics.Add(row.Name, topic);
         _contentHash.Add(row);
         _quotas.Charge(QuotaResource.Topics, row.OwnerId, MemoryFootprint.ForTopic(row.Name.Length));
-        topic.Messages.StartAt(row.FirstOffset);
+        topic.Messages.SetFirstOffset(row.FirstOffset);
         _changedTopics.Add(row.Name);
         return topic;
     }
 
-    private void AddHashes(Topic topic, ulong hashSum)
+    private void AddToContentHash(Topic topic, ulong hashSum)
     {
         _contentHash.Add(hashSum);
         topic.HashSum += hashSum;
     }
 
-    private void RemoveHashes(Topic topic, ulong hashSum)
+    private void RemoveFromContentHash(Topic topic, ulong hashSum)
     {
         _contentHash.Remove(hashSum);
         topic.HashSum -= hashSum;
@@ -715,8 +730,8 @@ public sealed partial class TopicTable : IStateFeature
         }
 
         var expiresAtMs = context.TimeMs + IdempotencyKeyRules.DefaultRetentionMs;
-        _keys.Add(
-            topic.GetOrCreateKeys(),
+        _idempotencyKeys.Add(
+            topic.GetOrCreateIdempotencyKeys(),
             IdempotencyRecord.Create(
                 _scratch,
                 RecordKind.TopicKey,
@@ -732,31 +747,31 @@ public sealed partial class TopicTable : IStateFeature
 
     private static CommandResult CreateReplayedResult(IdempotencyRecord keyRecord, int count)
     {
-        var (_, first, expiresAtMs) = keyRecord.Read();
+        var (_, first, expiresAtMs) = keyRecord.ReadFields();
         return new CommandResult
         {
             Status = CommandStatus.Ok,
             FirstValue = first,
             LastValue = first + count - 1,
-            Step = 1,
+            SequenceStep = 1,
             KeyExpiresAtMs = expiresAtMs,
             IsReplayedByKey = true,
         };
     }
 
-    private ulong ComputeHash(Topic topic, string name, ConsumerState consumer)
+    private ulong ComputeRecordHash(Topic topic, string name, ConsumerState consumer)
     {
         TopicsSnapshotSection.WriteConsumer(_scratch, name, consumer);
         return ContentHash.Compute(_scratch.WrittenSpan, topic.HashSeed);
     }
 
-    private ulong ComputeHash(Topic topic, long skipped)
+    private ulong ComputeRecordHash(Topic topic, long skipped)
     {
         TopicsSnapshotSection.WriteSkippedOffset(_scratch, skipped);
         return ContentHash.Compute(_scratch.WrittenSpan, topic.HashSeed);
     }
 
-    private ulong ComputeHash(Topic topic, Checkpoint checkpoint)
+    private ulong ComputeRecordHash(Topic topic, Checkpoint checkpoint)
     {
         TopicsSnapshotSection.WriteCheckpointSeal(_scratch, checkpoint);
         return ContentHash.Compute(_scratch.WrittenSpan, topic.HashSeed);

@@ -5,7 +5,7 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>The topics at one position, by name. Rows are copies; messages, keys and checkpoints are shared.</summary>
-internal sealed class TopicsSnapshotSection(List<TopicsSnapshotSection.Row> rows) : ISnapshotSection
+internal sealed class TopicsSnapshotSection(List<TopicsSnapshotSection.TopicSnapshotEntry> rows) : ISnapshotSection
 {
     private readonly ByteWriter _scratch = new();
 
@@ -18,7 +18,7 @@ internal sealed class TopicsSnapshotSection(List<TopicsSnapshotSection.Row> rows
         {
             writer.WriteRecord(row.Topic);
             row.Messages.WriteTo(writer, row.HashSeed);
-            row.Keys.WriteTo(writer, row.HashSeed);
+            row.IdempotencyKeys.WriteTo(writer, row.HashSeed);
             foreach (var (name, consumer) in row.Consumers)
             {
                 WriteConsumer(_scratch, name, consumer);
@@ -77,22 +77,22 @@ internal sealed class TopicsSnapshotSection(List<TopicsSnapshotSection.Row> rows
     }
 
     /// <summary>One topic; the checkpoint that is not sealed comes last.</summary>
-    internal sealed record Row(
+    internal sealed record TopicSnapshotEntry(
         TopicRow Topic,
         ulong HashSeed,
-        RecordLog.CapturedRange Messages,
-        KeyExpiryQueue.CapturedRange Keys,
+        RecordLog.RecordLogSnapshot Messages,
+        KeyExpiryQueue.KeyQueueSnapshot IdempotencyKeys,
         KeyValuePair<string, ConsumerState>[] Consumers,
         long[] SkippedOffsets,
         (Checkpoint, byte[][])[] Checkpoints
     )
     {
-        public static Row FromTopic(Topic topic) =>
+        public static TopicSnapshotEntry FromTopic(Topic topic) =>
             new(
                 topic.Row,
                 topic.HashSeed,
-                topic.Messages.Capture(),
-                topic.Keys?.Capture() ?? default,
+                topic.Messages.CaptureSnapshot(),
+                topic.IdempotencyKeys?.CaptureSnapshot() ?? default,
                 [.. topic.Consumers],
                 [.. topic.SkippedOffsets],
                 [

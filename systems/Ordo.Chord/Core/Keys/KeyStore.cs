@@ -11,7 +11,7 @@ internal sealed class KeyStore(TimeSpan tombstoneRetention)
 {
     private readonly SortedSet<StoreEntry> _entries = new(new EntryNameComparer());
     private readonly PriorityQueue<EntryName, long> _tombstoneExpiryQueue = new();
-    private readonly Dictionary<EntryName, Instant> _removedAt = [];
+    private readonly Dictionary<EntryName, Instant> _tombstoneCreationTimes = [];
 
     public long LiveKeyCount { get; private set; }
 
@@ -25,7 +25,7 @@ internal sealed class KeyStore(TimeSpan tombstoneRetention)
     /// The highest count of a forgotten removal: new keys count on from here, to be newer than removals others
     /// remember.
     /// </summary>
-    public ulong MaxPurgedCounter { get; private set; }
+    public ulong MaxPurgedVersionCounter { get; private set; }
 
     /// <summary>The entry of a name; null when there is none.</summary>
     public StoreEntry? Find(EntryName name) =>
@@ -33,7 +33,7 @@ internal sealed class KeyStore(TimeSpan tombstoneRetention)
 
     /// <summary>Takes an entry when it is newer than what is there.</summary>
     /// <returns>Null when it was taken or is the one that is there; else the newer one that stays.</returns>
-    public StoreEntry? Merge(StoreEntry entry, Instant now)
+    public StoreEntry? MergeEntry(StoreEntry entry, Instant now)
     {
         var existing = Find(entry.Name);
         if (existing is not null && existing.Version >= entry.Version)
@@ -52,7 +52,7 @@ internal sealed class KeyStore(TimeSpan tombstoneRetention)
         if (entry.IsTombstone)
         {
             var removedAt = new Instant(now.Microseconds - (entry.TombstoneAge.Ticks / TimeSpan.TicksPerMicrosecond));
-            _removedAt[entry.Name] = removedAt;
+            _tombstoneCreationTimes[entry.Name] = removedAt;
             _tombstoneExpiryQueue.Enqueue(entry.Name, (removedAt + tombstoneRetention).Microseconds);
             PurgeTombstones(now);
         }
@@ -66,13 +66,13 @@ internal sealed class KeyStore(TimeSpan tombstoneRetention)
         {
             SizeInBytes -= entry.Size;
             LiveKeyCount -= entry.IsTombstone ? 0 : 1;
-            _removedAt.Remove(entry.Name);
+            _tombstoneCreationTimes.Remove(entry.Name);
         }
     }
 
     /// <summary>An entry as it is sent: with the age of a removal.</summary>
     public StoreEntry WithTombstoneAge(StoreEntry entry, Instant now) =>
-        _removedAt.TryGetValue(entry.Name, out var removedAt) && entry.IsTombstone
+        _tombstoneCreationTimes.TryGetValue(entry.Name, out var removedAt) && entry.IsTombstone
             ? entry with
             {
                 TombstoneAge = now - removedAt,
@@ -85,7 +85,7 @@ internal sealed class KeyStore(TimeSpan tombstoneRetention)
     public void Clear()
     {
         _entries.Clear();
-        _removedAt.Clear();
+        _tombstoneCreationTimes.Clear();
         _tombstoneExpiryQueue.Clear();
         SizeInBytes = 0;
         LiveKeyCount = 0;
@@ -98,15 +98,15 @@ internal sealed class KeyStore(TimeSpan tombstoneRetention)
         {
             _tombstoneExpiryQueue.Dequeue();
             if (
-                _removedAt.TryGetValue(name, out var removedAt)
+                _tombstoneCreationTimes.TryGetValue(name, out var removedAt)
                 && removedAt + tombstoneRetention <= now
                 && Find(name) is { } tombstone
             )
             {
-                MaxPurgedCounter =
-                    tombstone.Version > new EntryVersion(MaxPurgedCounter, ulong.MaxValue)
+                MaxPurgedVersionCounter =
+                    tombstone.Version > new EntryVersion(MaxPurgedVersionCounter, ulong.MaxValue)
                         ? tombstone.Version.Counter
-                        : MaxPurgedCounter;
+                        : MaxPurgedVersionCounter;
                 Delete(tombstone);
             }
         }

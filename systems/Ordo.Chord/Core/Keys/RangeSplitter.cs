@@ -15,7 +15,9 @@ internal static class RangeSplitter
     {
         var length = to - from;
         var step =
-            length == RingId.Zero ? RingId.PowerOfTwo(RingId.Bits - SubrangeCountLog2) : length >> SubrangeCountLog2;
+            length == RingId.Zero
+                ? RingId.PowerOfTwo(RingId.BitCount - SubrangeCountLog2)
+                : length >> SubrangeCountLog2;
         if (step == RingId.Zero)
         {
             return [(from, to)];

@@ -102,7 +102,7 @@ internal sealed class RangeSync(
                         if (isValid && (mode != RangeSyncMode.Handover || digests[difference.SubrangeIndex].Count > 0))
                         {
                             var (start, end) = subranges[difference.SubrangeIndex];
-                            Reconcile(start, end, difference, isIndivisible: subranges.Count == 1);
+                            ReconcileSubrange(start, end, difference, isIndivisible: subranges.Count == 1);
                         }
                     }
                 }
@@ -112,7 +112,7 @@ internal sealed class RangeSync(
         );
     }
 
-    private void Reconcile(RingId from, RingId to, SubrangeDifference difference, bool isIndivisible)
+    private void ReconcileSubrange(RingId from, RingId to, SubrangeDifference difference, bool isIndivisible)
     {
         if (difference.Summaries is null)
         {
@@ -155,7 +155,7 @@ internal sealed class RangeSync(
                 _isComplete = response is FetchResponse;
                 if (response is FetchResponse fetched)
                 {
-                    Merge(fetched.Entries);
+                    MergeEntries(fetched.Entries);
                     var processedCount =
                         fetched.HasMore && fetched.Entries.Count > 0
                             ? names.IndexOf(fetched.Entries[^1].Name) + 1
@@ -201,7 +201,7 @@ internal sealed class RangeSync(
                 _isComplete = response is StoreResponse;
                 if (response is StoreResponse storeResponse)
                 {
-                    Merge(storeResponse.NewerEntries);
+                    MergeEntries(storeResponse.NewerEntries);
                     if (storeResponse.IsFull)
                     {
                         _isPeerFull = true;
@@ -214,12 +214,12 @@ internal sealed class RangeSync(
         );
     }
 
-    private void Merge(IReadOnlyList<StoreEntry> entries)
+    private void MergeEntries(IReadOnlyList<StoreEntry> entries)
     {
         _hasFetchedEntries |= entries.Count > 0;
         foreach (var entry in entries)
         {
-            store.Merge(entry, context.Now);
+            store.MergeEntry(entry, context.Now);
         }
     }
 }

@@ -13,9 +13,9 @@ internal sealed class ReplicaAssignments(NodeContext context)
     /// How long a charge holds when it is not renewed: some rounds of comparing, of which one may be lost.
     /// </summary>
     public System.TimeSpan TimeToLive { get; } =
-        (context.Options.SyncInterval * 3) + (context.Options.ResponseTimeout * context.Options.MaxAttempts);
+        (context.Options.SyncInterval * 3) + (context.Options.ResponseTimeout * context.Options.MaxRequestAttempts);
 
-    public void Assign(NodeRef owner, RingId from) => _assignments[owner] = (from, context.Now + TimeToLive);
+    public void AssignRange(NodeRef owner, RingId from) => _assignments[owner] = (from, context.Now + TimeToLive);
 
     public void RemoveExpired()
     {
@@ -29,7 +29,7 @@ internal sealed class ReplicaAssignments(NodeContext context)
     }
 
     /// <summary>Whether some owner wants a copy of this place held here.</summary>
-    public bool Covers(RingId id)
+    public bool CoversKeyId(RingId id)
     {
         foreach (var (owner, assignment) in _assignments)
         {

@@ -22,11 +22,11 @@ internal sealed class Replicator(
     RoutingTable table,
     Membership membership,
     ChordProtocol protocol,
-    KeyRange range,
+    OwnedKeyRange range,
     KeyStore store
 )
 {
-    private const int MaxSummaries = 256;
+    private const int MaxSummariesPerSubrange = 256;
 
     /// <summary>
     /// The total length of the keys summarized for one part. All sixteen parts together must fit into one message.
@@ -43,14 +43,14 @@ internal sealed class Replicator(
     /// <summary>Counts the times that entries in this node's range arrived from other nodes.</summary>
     private int _importCount;
 
-    /// <summary>The last <see cref="CurrentVersion"/> in which all holders were known to have the whole range.</summary>
-    private (int Range, int Successors, int Imports)? _replicatedVersion;
+    /// <summary>The last <see cref="CurrentChangeCounters"/> in which all holders were known to have the whole range.</summary>
+    private (int Range, int Successors, int Imports)? _changeCountersAtLastSync;
 
     private bool _isSyncing;
     private bool _mustSyncAgain;
-    private bool _isMovingStrays;
-    private Instant _moveStraysAfter = Instant.DistantFuture;
-    private Instant _lastStrayFreeAt;
+    private bool _isMovingStrayEntries;
+    private Instant _moveStrayEntriesAfter = Instant.DistantFuture;
+    private Instant _lastTimeWithoutStrayEntries;
 
     /// <summary>
     /// Whether entries have arrived that the holders may lack. The caller resets it and schedules a comparison.
@@ -58,13 +58,13 @@ internal sealed class Replicator(
     public bool HasUnreplicatedEntries { get; set; }
 
     /// <summary>Changes whenever the holders may lack entries of this node's range.</summary>
-    private (int Range, int Successors, int Imports) CurrentVersion =>
+    private (int Range, int Successors, int Imports) CurrentChangeCounters =>
         (range.Version, membership.Version, _importCount);
 
     /// <summary>
     /// The nodes that replicate this node's range. They are its first successors on distinct other hosts.
     /// </summary>
-    public List<NodeRef> GetReplicas() => GetSuccessorsOnDistinctHosts(context.Options.ReplicationFactor - 1);
+    public List<NodeRef> GetReplicaNodes() => GetSuccessorsOnDistinctHosts(context.Options.ReplicationFactor - 1);
 
     /// <summary>
     /// The nodes that may have newer entries in this node's range. They are the holders and the former owners.
@@ -72,15 +72,15 @@ internal sealed class Replicator(
     public List<NodeRef> GetSyncPeers()
     {
         var peers = GetSuccessorsOnDistinctHosts(Math.Max(1, context.Options.ReplicationFactor - 1));
-        AddPreviousOwner(peers, range.PreviousOwner);
-        AddPreviousOwner(peers, table.Successor); // A leaving node may have handed this node's keys to it.
+        AddPreviousOwnerToPeers(peers, range.PreviousOwner);
+        AddPreviousOwnerToPeers(peers, table.Successor); // A leaving node may have handed this node's keys to it.
         return peers;
     }
 
     /// <summary>
     /// Adds a possible former owner. Unlike a holder, it may run on the same host as this node.
     /// </summary>
-    private void AddPreviousOwner(List<NodeRef> peers, NodeRef? owner)
+    private void AddPreviousOwnerToPeers(List<NodeRef> peers, NodeRef? owner)
     {
         if (
             owner is not null
@@ -107,11 +107,11 @@ internal sealed class Replicator(
         }
 
         var peers = GetSyncPeers();
-        var replicas = GetReplicas();
+        var replicas = GetReplicaNodes();
         var pending = peers.Count;
         var allResponded = true;
         var allStored = true;
-        var (from, version) = (range.Start, CurrentVersion);
+        var (from, version) = (range.Start, CurrentChangeCounters);
         if (pending == 0)
         {
             if (table.Successors.Count > 0)
@@ -133,7 +133,7 @@ internal sealed class Replicator(
                 _importCount += result.HasFetchedEntries ? 1 : 0;
                 if (--pending == 0)
                 {
-                    _replicatedVersion = allStored ? version : null;
+                    _changeCountersAtLastSync = allStored ? version : null;
                     EndSync(allResponded && version.Range == range.Version, from);
                 }
             }).Start(from, context.Self.Id);
@@ -149,7 +149,7 @@ internal sealed class Replicator(
         var isFull = false;
         foreach (var entry in request.Entries)
         {
-            if (!ShouldAccept(request, entry))
+            if (!ShouldAcceptEntry(request, entry))
             {
                 continue;
             }
@@ -163,7 +163,7 @@ internal sealed class Replicator(
             var local = store.Find(entry.Name);
             if (local is null || local.Version < entry.Version)
             {
-                store.Merge(entry, context.Now);
+                store.MergeEntry(entry, context.Now);
                 if (range.Owns(entry.Name.KeyId))
                 {
                     _importCount++;
@@ -187,7 +187,7 @@ internal sealed class Replicator(
         );
     }
 
-    private bool ShouldAccept(StoreRequest request, StoreEntry entry)
+    private bool ShouldAcceptEntry(StoreRequest request, StoreEntry entry)
     {
         if (request.IsHandover)
         {
@@ -209,7 +209,8 @@ internal sealed class Replicator(
     /// <summary>Whether other nodes may delete their strays in this node's range.</summary>
     /// <remarks>A leaving node may have finished its transfer, so it takes no responsibility for more keys.</remarks>
     private bool IsRangeReplicated() =>
-        membership.State == NodeState.Member && (_replicatedVersion == CurrentVersion || GetReplicas().Count == 0);
+        membership.State == NodeState.Member
+        && (_changeCountersAtLastSync == CurrentChangeCounters || GetReplicaNodes().Count == 0);
 
     /// <summary>
     /// Whether an entry fits. Removals always do, because a full store could otherwise never shrink.
@@ -272,7 +273,7 @@ internal sealed class Replicator(
                         i,
                         subranges.Count > 1 && IsTooLargeToSummarize(local, start, end)
                             ? null
-                            : GetSummaries(start, end)
+                            : GetEntrySummaries(start, end)
                     )
                 );
             }
@@ -282,41 +283,44 @@ internal sealed class Replicator(
     }
 
     /// <summary>Offers strays to their owners, one message at a time.</summary>
-    public void MoveStrays()
+    public void MoveStrayEntriesToOwners()
     {
         _replicaAssignments.RemoveExpired();
         store.PurgeTombstones(context.Now);
-        if (_isMovingStrays)
+        if (_isMovingStrayEntries)
         {
             return;
         }
 
-        if (!membership.IsOnRing || table.Successors.Count == 0 || _moveStraysAfter == Instant.DistantFuture)
+        if (!membership.IsOnRing || table.Successors.Count == 0 || _moveStrayEntriesAfter == Instant.DistantFuture)
         {
             // The owners have not yet had time to tell this node which ranges it holds.
-            (_lastStrayFreeAt, _moveStraysAfter) = (context.Now, context.Now + _replicaAssignments.TimeToLive);
+            (_lastTimeWithoutStrayEntries, _moveStrayEntriesAfter) = (
+                context.Now,
+                context.Now + _replicaAssignments.TimeToLive
+            );
             return;
         }
 
-        var stray = FindFirstStray();
+        var stray = FindFirstStrayEntry();
         if (stray is null)
         {
-            _lastStrayFreeAt = context.Now;
+            _lastTimeWithoutStrayEntries = context.Now;
         }
-        else if (_lastStrayFreeAt + context.Options.MaxStaleness < context.Now)
+        else if (_lastTimeWithoutStrayEntries + context.Options.MaxStoreStaleness < context.Now)
         {
-            DeleteAllStrays();
+            DeleteAllStrayEntries();
         }
-        else if (context.Now >= _moveStraysAfter)
+        else if (context.Now >= _moveStrayEntriesAfter)
         {
-            _isMovingStrays = true;
-            protocol.FindSuccessor(stray.Name.KeyId, result => SendStraysToOwner(result.Owner, stray));
+            _isMovingStrayEntries = true;
+            protocol.FindSuccessor(stray.Name.KeyId, result => SendStrayEntriesToOwner(result.Owner, stray));
         }
     }
 
-    private void SendStraysToOwner(NodeRef? owner, StoreEntry first)
+    private void SendStrayEntriesToOwner(NodeRef? owner, StoreEntry first)
     {
-        _isMovingStrays = false;
+        _isMovingStrayEntries = false;
         if (owner is null || owner == context.Self)
         {
             return;
@@ -325,7 +329,7 @@ internal sealed class Replicator(
         var strays = new List<StoreEntry>();
         foreach (var entry in store.GetRange(first.Name.KeyId - RingId.PowerOfTwo(0), owner.Id))
         {
-            if (IsStray(entry))
+            if (IsStrayEntry(entry))
             {
                 strays.Add(entry);
             }
@@ -337,25 +341,25 @@ internal sealed class Replicator(
             EntryBatcher.GetFirstBatch(strays.GetRange(0, Math.Min(maxCount, strays.Count)), out _),
             context.Now
         );
-        _isMovingStrays = true;
+        _isMovingStrayEntries = true;
         requests.Send(
             owner,
             requestId => new StoreRequest(requestId, batch, ReplicaRangeStart: null),
             response =>
             {
-                _isMovingStrays = false;
+                _isMovingStrayEntries = false;
                 if (
                     response is StoreResponse { IsFull: false, MustKeepCopies: false } storeResponse
-                    && DeleteAcceptedStrays(batch, storeResponse.RangeStart, owner.Id)
+                    && DeleteAcceptedStrayEntries(batch, storeResponse.RangeStart, owner.Id)
                 )
                 {
-                    MoveStrays();
+                    MoveStrayEntriesToOwners();
                 }
             }
         );
     }
 
-    private bool DeleteAcceptedStrays(List<StoreEntry> sent, RingId from, RingId to)
+    private bool DeleteAcceptedStrayEntries(List<StoreEntry> sent, RingId from, RingId to)
     {
         var deleted = false;
         foreach (var entry in sent)
@@ -364,7 +368,7 @@ internal sealed class Replicator(
                 entry.Name.KeyId.IsInRange(from, to)
                 && store.Find(entry.Name) is { } local
                 && local.Version == entry.Version
-                && IsStray(local)
+                && IsStrayEntry(local)
             )
             {
                 store.Delete(local);
@@ -378,23 +382,23 @@ internal sealed class Replicator(
     /// <summary>
     /// Deletes strays that are so old that their keys may have been removed and the tombstones discarded.
     /// </summary>
-    private void DeleteAllStrays()
+    private void DeleteAllStrayEntries()
     {
         List<StoreEntry> strays = [.. store.GetAll()];
         foreach (var entry in strays)
         {
-            if (IsStray(entry))
+            if (IsStrayEntry(entry))
             {
                 store.Delete(entry);
             }
         }
     }
 
-    private StoreEntry? FindFirstStray()
+    private StoreEntry? FindFirstStrayEntry()
     {
         foreach (var entry in store.GetAll())
         {
-            if (IsStray(entry))
+            if (IsStrayEntry(entry))
             {
                 return entry;
             }
@@ -403,14 +407,14 @@ internal sealed class Replicator(
         return null;
     }
 
-    private bool IsStray(StoreEntry entry) =>
-        !range.Owns(entry.Name.KeyId) && !_replicaAssignments.Covers(entry.Name.KeyId);
+    private bool IsStrayEntry(StoreEntry entry) =>
+        !range.Owns(entry.Name.KeyId) && !_replicaAssignments.CoversKeyId(entry.Name.KeyId);
 
     private void AssignReplicaRange(NodeRef owner, RingId? from)
     {
         if (from is { } start)
         {
-            _replicaAssignments.Assign(owner, start);
+            _replicaAssignments.AssignRange(owner, start);
         }
     }
 
@@ -433,7 +437,7 @@ internal sealed class Replicator(
     private bool IsTooLargeToSummarize(RangeDigest digest, RingId from, RingId to)
     {
         var bytes = 0L;
-        if (digest.Count <= MaxSummaries)
+        if (digest.Count <= MaxSummariesPerSubrange)
         {
             foreach (var entry in store.GetRange(from, to))
             {
@@ -441,10 +445,10 @@ internal sealed class Replicator(
             }
         }
 
-        return digest.Count > MaxSummaries || bytes > MaxSummaryChars;
+        return digest.Count > MaxSummariesPerSubrange || bytes > MaxSummaryChars;
     }
 
-    private List<EntrySummary> GetSummaries(RingId from, RingId to)
+    private List<EntrySummary> GetEntrySummaries(RingId from, RingId to)
     {
         var summaries = new List<EntrySummary>();
         foreach (var entry in store.GetRange(from, to))

@@ -73,7 +73,7 @@ internal sealed record StoreEntry(
     /// <summary>
     /// Whether there were more operations than are remembered: any other may have been done all the same.
     /// </summary>
-    public bool IsHistoryTruncated => Version.Counter != (ulong)RecentOperationIds.Count + 1;
+    public bool IsOperationHistoryTruncated => Version.Counter != (ulong)RecentOperationIds.Count + 1;
 
     public bool ContainsOperation(ulong operationId)
     {
@@ -134,7 +134,7 @@ internal sealed record StoreEntry(
         var keyId = Name.KeyId;
         var key = Hash64.Compute(
             Encoding.UTF8.GetBytes(Name.Key ?? ""),
-            (ulong)keyId.High ^ (ulong)(keyId.High >> 64) ^ keyId.Low
+            (ulong)keyId.HighBits ^ (ulong)(keyId.HighBits >> 64) ^ keyId.LowBits
         );
         return Hash64.Compute(BitConverter.GetBytes(Version.Counter), key ^ Version.OperationId);
     }

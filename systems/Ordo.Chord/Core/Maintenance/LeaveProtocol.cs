@@ -27,7 +27,7 @@ namespace Ordo.Chord.Core.Maintenance;
 /// able to fetch the writes that it missed while joining.
 /// </item>
 /// <item>
-/// A node is the last one only if its <see cref="ConfirmedRange"/> is the whole ring. Knowing no other node proves
+/// A node is the last one only if its <see cref="ConfirmedKeyRange"/> is the whole ring. Knowing no other node proves
 /// nothing. After a few timeouts, a group of leaving nodes can form a ring of its own while other nodes stay. Handovers
 /// within that group never cover the ranges of the nodes outside it. Any node but the last one must find a node that
 /// takes its keys, or the departure fails.
@@ -44,41 +44,41 @@ internal sealed class LeaveProtocol(
     RoutingTable table,
     Membership membership,
     ChordProtocol protocol,
-    KeyRange range,
+    OwnedKeyRange range,
     KeyStore store
 )
 {
     /// <summary>The slowest expected transfer. A large store extends the timeout accordingly.</summary>
-    private const long MinBytesPerSecond = 8 * 1024 * 1024;
+    private const long MinHandoverBytesPerSecond = 8 * 1024 * 1024;
 
     /// <summary>How many addresses are remembered and passed on. The most recently seen ones are kept.</summary>
-    private const int MaxContacts = 64;
+    private const int MaxKnownAddresses = 64;
 
     /// <summary>How many contacts a node without a successor tries in each stabilization interval.</summary>
-    private const int ContactsPerSearch = 16;
+    private const int AddressesPerSuccessorSearch = 16;
 
     /// <summary>The addresses of other hosts that may still be running.</summary>
-    private readonly RecentAddresses _contacts = new(MaxContacts);
+    private readonly RecentAddresses _knownAddresses = new(MaxKnownAddresses);
 
     /// <summary>The nodes that are joining in this node's range, and when each is assumed to have given up.</summary>
-    private readonly Dictionary<NodeRef, Instant> _joiners = [];
+    private readonly Dictionary<NodeRef, Instant> _joiningNodeDeadlines = [];
 
-    private Phase _phase = Phase.NotStarted;
+    private LeavePhase _phase = LeavePhase.NotStarted;
     private TimeSpan _timeout;
     private Instant _deadline = Instant.DistantFuture;
     private Instant _retryAt = Instant.DistantPast;
-    private Instant _nextSearch = Instant.DistantPast;
+    private Instant _nextSuccessorSearchAt = Instant.DistantPast;
 
     /// <summary>What currently prevents the handover. It is reported if the deadline passes.</summary>
     private string _blockedReason = "writes or a join were still in progress";
 
     /// <summary>Whether this node has sent an offer, and its latest offer has not been explicitly rejected.</summary>
-    private bool _offerMayBeAccepted;
+    private bool _rangeOfferMayBeAccepted;
 
     /// <summary>How many offers this node has accepted. A change during a transfer means that it missed keys.</summary>
-    private int _offersAccepted;
+    private int _acceptedRangeOfferCount;
 
-    private enum Phase
+    private enum LeavePhase
     {
         /// <summary>The node is not leaving.</summary>
         NotStarted,
@@ -99,7 +99,7 @@ internal sealed class LeaveProtocol(
     /// <summary>When <see cref="Advance"/> must be called next.</summary>
     public Instant NextDeadline => _retryAt > context.Now ? Instant.Min(_retryAt, _deadline) : _deadline;
 
-    private bool IsLastNode => range.Confirmed.GetStartAfterJoiners() == context.Self.Id;
+    private bool IsLastNode => range.ConfirmedRange.GetStartExcludingJoinerRanges() == context.Self.Id;
 
     /// <summary>Starts to leave the ring.</summary>
     public void Leave()
@@ -108,64 +108,65 @@ internal sealed class LeaveProtocol(
         {
             membership.State = NodeState.Left;
         }
-        else if (_phase == Phase.NotStarted)
+        else if (_phase == LeavePhase.NotStarted)
         {
             membership.State = NodeState.Leaving;
-            _phase = Phase.Waiting;
-            _timeout = context.Options.LeaveTimeout + TimeSpan.FromSeconds(store.SizeInBytes / MinBytesPerSecond);
+            _phase = LeavePhase.Waiting;
+            _timeout =
+                context.Options.LeaveTimeout + TimeSpan.FromSeconds(store.SizeInBytes / MinHandoverBytesPerSecond);
             _deadline = context.Now + _timeout;
-            CollectContacts();
+            CollectKnownAddresses();
         }
     }
 
     /// <summary>Remembers a host that this node can turn to if it loses all its successors while leaving.</summary>
-    private void AddContact(string address)
+    private void AddKnownAddress(string address)
     {
         if (address != context.Self.Address && !membership.ClassicAddresses.Contains(address))
         {
-            _contacts.Add(address);
+            _knownAddresses.Add(address);
         }
     }
 
     /// <summary>Adds the hosts that this node knows now. The routing table may soon forget them.</summary>
-    private void CollectContacts()
+    private void CollectKnownAddresses()
     {
-        foreach (var address in membership.LostAddresses.All)
+        foreach (var address in membership.ReconnectAddresses.All)
         {
-            AddContact(address);
+            AddKnownAddress(address);
         }
 
         foreach (var known in table.GetKnownNodes())
         {
-            AddContact(known.Address);
+            AddKnownAddress(known.Address);
         }
 
         if (table.Predecessor is { } predecessor)
         {
-            AddContact(predecessor.Address);
+            AddKnownAddress(predecessor.Address);
         }
     }
 
     /// <summary>Records whether the sender of a request is still joining, and adds it to the contacts.</summary>
     public void TrackJoin(NodeRef sender, bool isInProgress)
     {
-        AddContact(sender.Address);
+        AddKnownAddress(sender.Address);
         ForgetAbandonedJoins();
-        _joiners.Remove(sender);
-        if (isInProgress && _joiners.Count < ChordOptions.MaxConcurrentJoins)
+        _joiningNodeDeadlines.Remove(sender);
+        if (isInProgress && _joiningNodeDeadlines.Count < ChordOptions.MaxConcurrentJoins)
         {
-            _joiners.Add(sender, context.Now + context.Options.LeaseDuration);
-            range.Confirmed.OnJoining(sender.Id);
+            _joiningNodeDeadlines.Add(sender, context.Now + context.Options.LeaseDuration);
+            range.ConfirmedRange.OnNodeJoining(sender.Id);
         }
     }
 
     private void ForgetAbandonedJoins()
     {
-        foreach (var (joiner, deadline) in _joiners)
+        foreach (var (joiner, deadline) in _joiningNodeDeadlines)
         {
             if (deadline <= context.Now)
             {
-                _joiners.Remove(joiner);
+                _joiningNodeDeadlines.Remove(joiner);
             }
         }
     }
@@ -178,7 +179,7 @@ internal sealed class LeaveProtocol(
     {
         ForgetAbandonedJoins();
         var hasTime = context.Now + (_timeout / 2) < _deadline;
-        return _joiners.Count > 0 && hasTime;
+        return _joiningNodeDeadlines.Count > 0 && hasTime;
     }
 
     /// <summary>Advances the departure. Called after every input.</summary>
@@ -190,9 +191,9 @@ internal sealed class LeaveProtocol(
             Error = store.LiveKeyCount > 0 ? $"{_blockedReason} after {_timeout.TotalSeconds} s" : null;
             Finish(handoverTarget: null);
         }
-        else if (_phase == Phase.Waiting && context.Now >= _retryAt && !isWriting && !MustWaitForJoin())
+        else if (_phase == LeavePhase.Waiting && context.Now >= _retryAt && !isWriting && !MustWaitForJoin())
         {
-            _phase = Phase.HandingOver;
+            _phase = LeavePhase.HandingOver;
             ChooseSuccessor();
         }
     }
@@ -200,10 +201,10 @@ internal sealed class LeaveProtocol(
     /// <summary>Starts one attempt to hand over. Every attempt ends in Finish or in RetryLater.</summary>
     private void ChooseSuccessor()
     {
-        CollectContacts();
+        CollectKnownAddresses();
         membership.FallBackToPredecessor();
         var successor = table.Successor;
-        if (membership.IsClassic(successor))
+        if (membership.IsClassicNode(successor))
         {
             // The host saves the keys through the classic protocol after the registry has removed this node.
             Finish(successor);
@@ -226,13 +227,13 @@ internal sealed class LeaveProtocol(
     /// <summary>Pings the next few contacts. A host responds only if it has a node that is not leaving.</summary>
     private void SearchForSuccessor()
     {
-        if (context.Now < _nextSearch)
+        if (context.Now < _nextSuccessorSearchAt)
         {
             return;
         }
 
-        _nextSearch = context.Now + context.Options.StabilizeInterval;
-        foreach (var address in _contacts.Next(ContactsPerSearch))
+        _nextSuccessorSearchAt = context.Now + context.Options.StabilizeInterval;
+        foreach (var address in _knownAddresses.GetNextRoundRobin(AddressesPerSuccessorSearch))
         {
             requests.SendToAddress(
                 address,
@@ -245,16 +246,16 @@ internal sealed class LeaveProtocol(
     /// <summary>Copies every entry that the successor lacks, and offers the range if nothing changed since.</summary>
     private void TransferEntries(NodeRef successor)
     {
-        var versionBefore = (range.Version, _offersAccepted);
+        var versionBefore = (range.Version, _acceptedRangeOfferCount);
         _blockedReason = $"the transfer to {successor.Address} was incomplete";
         new RangeSync(context, requests, store, successor, RangeSyncMode.Handover, result =>
         {
-            if (_phase == Phase.Finished)
+            if (_phase == LeavePhase.Finished)
             {
                 return;
             }
 
-            var isOutdated = versionBefore != (range.Version, _offersAccepted) || successor != table.Successor;
+            var isOutdated = versionBefore != (range.Version, _acceptedRangeOfferCount) || successor != table.Successor;
             if (result.IsPeerFull)
             {
                 RetryLater($"{successor.Address} had no free space");
@@ -265,20 +266,20 @@ internal sealed class LeaveProtocol(
             }
             else
             {
-                OfferRange(successor);
+                OfferRangeToSuccessor(successor);
             }
         }).Start(context.Self.Id, context.Self.Id);
     }
 
     /// <summary>Asks the successor to take over. This node never serves its range again, even if rejected.</summary>
-    private void OfferRange(NodeRef successor)
+    private void OfferRangeToSuccessor(NodeRef successor)
     {
         membership.IsHandingOver = true;
-        _offerMayBeAccepted = true;
+        _rangeOfferMayBeAccepted = true;
         _blockedReason = $"{successor.Address} had not accepted them";
         SendLeaveRequest(successor, response =>
         {
-            if (_phase == Phase.Finished)
+            if (_phase == LeavePhase.Finished)
             {
                 return;
             }
@@ -293,7 +294,7 @@ internal sealed class LeaveProtocol(
             // After a timeout the outcome is unknown. Only a rejection proves that the range is still this node's.
             if (response is NotifyResponse rejection)
             {
-                _offerMayBeAccepted = false;
+                _rangeOfferMayBeAccepted = false;
                 if (rejection.Predecessor is { } closerSuccessor)
                 {
                     membership.SetSuccessors(closerSuccessor, [.. table.Successors]);
@@ -308,7 +309,7 @@ internal sealed class LeaveProtocol(
     {
         var interval = context.Options.StabilizeInterval;
         _blockedReason = reason;
-        _phase = Phase.Waiting;
+        _phase = LeavePhase.Waiting;
         _retryAt = context.Now + context.Random.NextInRange(interval / 100, interval / 10);
     }
 
@@ -316,7 +317,7 @@ internal sealed class LeaveProtocol(
     /// <param name="handoverTarget">The node that has taken over this node's range, or null if no node has.</param>
     private void Finish(NodeRef? handoverTarget)
     {
-        _phase = Phase.Finished;
+        _phase = LeavePhase.Finished;
         _deadline = Instant.DistantFuture;
         membership.IsHandingOver = true;
         if (
@@ -324,7 +325,7 @@ internal sealed class LeaveProtocol(
             && table.Predecessor is { } predecessor
             && predecessor != handoverTarget
             && predecessor != table.Successor
-            && !membership.IsClassic(predecessor)
+            && !membership.IsClassicNode(predecessor)
         )
         {
             SendLeaveRequest(predecessor, _ => membership.State = NodeState.Left);
@@ -337,9 +338,9 @@ internal sealed class LeaveProtocol(
 
     private void SendLeaveRequest(NodeRef neighbor, Action<RingResponse?> callback)
     {
-        CollectContacts();
+        CollectKnownAddresses();
         var contacts = new List<NodeRef>();
-        foreach (var address in _contacts.All)
+        foreach (var address in _knownAddresses.All)
         {
             contacts.Add(NodeRef.FromAddress(address));
         }
@@ -350,7 +351,7 @@ internal sealed class LeaveProtocol(
                 requestId,
                 table.Predecessor,
                 range.Start,
-                range.Confirmed.GetStartAfterJoiners(),
+                range.ConfirmedRange.GetStartExcludingJoinerRanges(),
                 [.. table.Successors],
                 contacts
             ),
@@ -363,32 +364,32 @@ internal sealed class LeaveProtocol(
     {
         foreach (var contact in request.Contacts)
         {
-            AddContact(contact.Address);
+            AddKnownAddress(contact.Address);
         }
 
         var isOffer = request.Successors.Count > 0 && request.Successors[0] == context.Self;
         if (isOffer)
         {
-            if (GetOfferRejection(leavingNode, request.RequestId) is { } rejection)
+            if (GetRangeOfferRejection(leavingNode, request.RequestId) is { } rejection)
             {
                 context.Send(leavingNode, rejection);
                 return;
             }
 
-            _offersAccepted++;
+            _acceptedRangeOfferCount++;
             membership.TakeOverRange(leavingNode, request);
         }
 
-        _joiners.Remove(leavingNode);
+        _joiningNodeDeadlines.Remove(leavingNode);
         membership.OnNodeLeft(leavingNode, request.Successors);
         context.Send(leavingNode, new LeaveResponse(request.RequestId));
     }
 
     /// <summary>Returns the response that rejects an offer, or null if the offer can be accepted.</summary>
-    private RingResponse? GetOfferRejection(NodeRef leavingNode, ulong requestId)
+    private RingResponse? GetRangeOfferRejection(NodeRef leavingNode, ulong requestId)
     {
         // This node has already passed on its own keys, so further keys would be lost with it.
-        if (_phase == Phase.Finished)
+        if (_phase == LeavePhase.Finished)
         {
             return new NotOnRingResponse(requestId);
         }
@@ -400,6 +401,6 @@ internal sealed class LeaveProtocol(
         }
 
         // If this node's own offer has been accepted, it is too late to pass on more keys. The other node retries.
-        return _offerMayBeAccepted ? new NotifyResponse(requestId, null) : null;
+        return _rangeOfferMayBeAccepted ? new NotifyResponse(requestId, null) : null;
     }
 }

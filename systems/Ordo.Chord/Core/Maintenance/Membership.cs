@@ -29,18 +29,18 @@ internal enum NodeState
 /// This class keeps the routing table and the key range consistent with each other. It sends no messages.
 /// <see cref="ChordProtocol"/> and <see cref="LeaveProtocol"/> decide what changes.
 /// </remarks>
-internal sealed class Membership(NodeContext context, RoutingTable table, KeyRange range)
+internal sealed class Membership(NodeContext context, RoutingTable table, OwnedKeyRange range)
 {
     /// <summary>
     /// For how many rounds a node without a lease grants none. The limit matters when every lease in the ring has
     /// expired, because some node then has to grant the first one.
     /// </summary>
-    private const int MaxRoundsWithoutLease = 4;
+    private const int MaxStabilizeRoundsWithoutLease = 4;
 
-    private const int MaxLostAddresses = 16;
+    private const int MaxReconnectAddresses = 16;
 
     /// <summary>The nodes in the registry's latest table.</summary>
-    private readonly HashSet<NodeRef> _registered = [];
+    private readonly HashSet<NodeRef> _registeredNodes = [];
 
     /// <summary>Nodes that have just failed or left, which the registry may still list.</summary>
     private readonly HashSet<NodeRef> _recentlyRemoved = [];
@@ -48,14 +48,14 @@ internal sealed class Membership(NodeContext context, RoutingTable table, KeyRan
     private Instant _recentlyRemovedUntil = Instant.DistantPast;
     private Instant _predecessorLeaseStart = Instant.DistantPast;
     private Instant _lastMessageAt = Instant.DistantPast;
-    private int _roundsWithoutLease;
+    private int _stabilizeRoundsWithoutLease;
 
     public NodeState State { get; set; } = NodeState.NotJoined;
 
     public bool IsOnRing => State is NodeState.Member or NodeState.Leaving;
 
     /// <summary>Whether a successor or the registry has accepted this node, or it is the only node.</summary>
-    public bool IsAccepted { get; set; }
+    public bool IsAcceptedBySuccessor { get; set; }
 
     /// <summary>Whether this node has entered the ring, but may still lack keys that its successor wrote.</summary>
     public bool IsJoining { get; set; }
@@ -67,7 +67,7 @@ internal sealed class Membership(NodeContext context, RoutingTable table, KeyRan
     public HashSet<string> ClassicAddresses { get; } = [];
 
     /// <summary>Addresses that may lead to parts of the ring that this node has lost contact with.</summary>
-    public RecentAddresses LostAddresses { get; } = new(MaxLostAddresses);
+    public RecentAddresses ReconnectAddresses { get; } = new(MaxReconnectAddresses);
 
     /// <summary>Whether this node has offered its range to a successor, which may already be serving it.</summary>
     public bool IsHandingOver { get; set; }
@@ -81,13 +81,13 @@ internal sealed class Membership(NodeContext context, RoutingTable table, KeyRan
     /// <summary>Whether this node may serve writes in its range.</summary>
     public bool CanWrite => CanRead && State == NodeState.Member;
 
-    public bool IsClassic(NodeRef other) => ClassicAddresses.Contains(other.Address);
+    public bool IsClassicNode(NodeRef other) => ClassicAddresses.Contains(other.Address);
 
     /// <summary>Starts a new ring that consists of this node.</summary>
-    public void Create()
+    public void CreateRing()
     {
         State = NodeState.Member;
-        IsAccepted = true;
+        IsAcceptedBySuccessor = true;
         range.OwnWholeRing();
         Version++;
     }
@@ -99,7 +99,7 @@ internal sealed class Membership(NodeContext context, RoutingTable table, KeyRan
         IReadOnlyList<NodeRef> fingers
     )
     {
-        Create();
+        CreateRing();
         if (predecessor is null)
         {
             return;
@@ -118,7 +118,7 @@ internal sealed class Membership(NodeContext context, RoutingTable table, KeyRan
     public void EnterRing(NodeRef successor, NeighborsResponse neighbors)
     {
         State = IsOnRing ? State : NodeState.Member;
-        IsAccepted = false;
+        IsAcceptedBySuccessor = false;
         IsJoining = true;
         table.Predecessor = neighbors.Predecessor == context.Self ? null : neighbors.Predecessor;
         RenewPredecessorLease();
@@ -128,12 +128,12 @@ internal sealed class Membership(NodeContext context, RoutingTable table, KeyRan
 
         // What the successor had not confirmed stays unconfirmed, either here or in the part that the successor keeps.
         var isInConfirmedPart = context.Self.Id.IsInRange(neighbors.ConfirmedStart, successor.Id);
-        range.Confirmed.Reset(isInConfirmedPart ? neighbors.ConfirmedStart : neighbors.RangeStart);
+        range.ConfirmedRange.Reset(isInConfirmedPart ? neighbors.ConfirmedStart : neighbors.RangeStart);
     }
 
     /// <summary>Describes this node's position to another node.</summary>
     public NeighborsResponse CreateNeighborsResponse(ulong requestId) =>
-        new(requestId, table.Predecessor, range.Start, range.Confirmed.Start, [.. table.Successors]);
+        new(requestId, table.Predecessor, range.Start, range.ConfirmedRange.Start, [.. table.Successors]);
 
     /// <summary>Takes the neighbors and fingers from the registry's table.</summary>
     /// <param name="predecessor">The predecessor according to the registry, or null if this node is alone.</param>
@@ -145,15 +145,15 @@ internal sealed class Membership(NodeContext context, RoutingTable table, KeyRan
         IReadOnlyCollection<NodeRef> unreachable
     )
     {
-        IsAccepted = true;
+        IsAcceptedBySuccessor = true;
         if (_recentlyRemovedUntil < context.Now)
         {
             _recentlyRemoved.Clear();
         }
 
-        _registered.Clear();
-        _registered.UnionWith(others);
-        _registered.UnionWith(unreachable);
+        _registeredNodes.Clear();
+        _registeredNodes.UnionWith(others);
+        _registeredNodes.UnionWith(unreachable);
 
         var live = SortClockwise(others);
         live.RemoveAll(_recentlyRemoved.Contains);
@@ -168,7 +168,7 @@ internal sealed class Membership(NodeContext context, RoutingTable table, KeyRan
         {
             // The registry knows every node, so no node lies between the predecessor and this one.
             SetPredecessor(predecessor);
-            range.Confirmed.Reset(predecessor.Id);
+            range.ConfirmedRange.Reset(predecessor.Id);
             FallBackToPredecessor();
         }
         else if (live.Count > 0)
@@ -221,12 +221,12 @@ internal sealed class Membership(NodeContext context, RoutingTable table, KeyRan
     /// <summary>Records that a stabilization interval has passed, and confirms a range that is stable.</summary>
     public void OnStabilizeRound()
     {
-        _roundsWithoutLease = range.HasLease ? 0 : _roundsWithoutLease + 1;
+        _stabilizeRoundsWithoutLease = range.HasLease ? 0 : _stabilizeRoundsWithoutLease + 1;
 
         // A leaving node must not become the last node merely by waiting.
         if (State == NodeState.Member)
         {
-            range.Confirmed.ConfirmIfStable();
+            range.ConfirmedRange.ConfirmIfStable();
         }
     }
 
@@ -237,8 +237,10 @@ internal sealed class Membership(NodeContext context, RoutingTable table, KeyRan
     {
         // Without a lease of its own, this node may have been replaced by its successor.
         var mayBeReplaced =
-            !context.Options.UsesRegistry && !range.HasLease && _roundsWithoutLease < MaxRoundsWithoutLease;
-        if (!IsAccepted || mayBeReplaced)
+            !context.Options.UsesRegistry
+            && !range.HasLease
+            && _stabilizeRoundsWithoutLease < MaxStabilizeRoundsWithoutLease;
+        if (!IsAcceptedBySuccessor || mayBeReplaced)
         {
             return false;
         }
@@ -252,11 +254,11 @@ internal sealed class Membership(NodeContext context, RoutingTable table, KeyRan
     public void RenewPredecessorLease() => _predecessorLeaseStart = context.Now;
 
     /// <summary>Whether a node is the predecessor and may still rely on a lease from this node.</summary>
-    public bool MayHoldLease(NodeRef other) =>
+    public bool PeerMayHoldLease(NodeRef other) =>
         table.Predecessor == other && context.Now <= _predecessorLeaseStart + context.Options.LeaseDuration;
 
     /// <summary>Ends the predecessor's lease early because that node has reported that it is not in a ring.</summary>
-    public void OnNotOnRing(NodeRef other)
+    public void OnPeerNotOnRing(NodeRef other)
     {
         if (table.Predecessor == other)
         {
@@ -266,9 +268,9 @@ internal sealed class Membership(NodeContext context, RoutingTable table, KeyRan
 
     /// <summary>Removes a node that did not respond. If it is alive, stabilization adds it again.</summary>
     /// <remarks>A predecessor stays the predecessor until its lease has expired.</remarks>
-    public void OnUnresponsive(NodeRef other)
+    public void OnPeerUnresponsive(NodeRef other)
     {
-        var mayHoldLease = MayHoldLease(other);
+        var mayHoldLease = PeerMayHoldLease(other);
         if (other == table.Successor)
         {
             range.OnSuccessorLost();
@@ -285,7 +287,7 @@ internal sealed class Membership(NodeContext context, RoutingTable table, KeyRan
         }
 
         Version++;
-        LostAddresses.Add(other.Address);
+        ReconnectAddresses.Add(other.Address);
         MarkRecentlyRemoved(other);
         OwnRingIfAlone();
     }
@@ -302,7 +304,7 @@ internal sealed class Membership(NodeContext context, RoutingTable table, KeyRan
             lost.Add(predecessor);
         }
 
-        lost.ForEach(OnUnresponsive);
+        lost.ForEach(OnPeerUnresponsive);
         return lost.Count > 0;
     }
 
@@ -322,7 +324,7 @@ internal sealed class Membership(NodeContext context, RoutingTable table, KeyRan
         }
 
         // This also applies if the range had already grown because the leaving node was presumed dead.
-        range.Confirmed.OnHandedOver(leavingNode.Id, request.ConfirmedStart);
+        range.ConfirmedRange.OnHandedOver(leavingNode.Id, request.ConfirmedStart);
     }
 
     /// <summary>Replaces a node that has left with its successors.</summary>
@@ -331,7 +333,7 @@ internal sealed class Membership(NodeContext context, RoutingTable table, KeyRan
         table.Remove(leavingNode);
         table.SetSuccessors(null, SortClockwise([.. table.Successors, .. leavingNodeSuccessors]));
         Version++;
-        _registered.Remove(leavingNode);
+        _registeredNodes.Remove(leavingNode);
         MarkRecentlyRemoved(leavingNode);
         OwnRingIfAlone();
     }
@@ -348,19 +350,19 @@ internal sealed class Membership(NodeContext context, RoutingTable table, KeyRan
     {
         // If the registry lists other nodes and messages arrived recently, the fault is probably at this node.
         var othersMayBeAlive =
-            _registered.Count > 0 && context.Now <= _lastMessageAt + (context.Options.OperationTimeout * 2);
+            _registeredNodes.Count > 0 && context.Now <= _lastMessageAt + (context.Options.OperationTimeout * 2);
         if (!IsOnRing || !table.IsAlone || table.GetKnownNodes().Count > 0 || othersMayBeAlive)
         {
             return;
         }
 
-        if (State == NodeState.Leaving && !range.Confirmed.IsWholeRing)
+        if (State == NodeState.Leaving && !range.ConfirmedRange.IsWholeRing)
         {
             // A leaving node keeps looking for a node that takes its keys.
             return;
         }
 
-        IsAccepted = true;
+        IsAcceptedBySuccessor = true;
         range.OwnWholeRing();
     }
 

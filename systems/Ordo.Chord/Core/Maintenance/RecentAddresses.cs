@@ -5,7 +5,7 @@ internal sealed class RecentAddresses(int maxAddresses)
 {
     /// <summary>The addresses, from the oldest to the newest.</summary>
     private readonly List<string> _addresses = [];
-    private int _next;
+    private int _roundRobinIndex;
 
     public IReadOnlyList<string> All => _addresses;
 
@@ -23,13 +23,13 @@ internal sealed class RecentAddresses(int maxAddresses)
     public void Remove(string address) => _addresses.Remove(address);
 
     /// <summary>Returns the next few addresses in round-robin order.</summary>
-    public List<string> Next(int count)
+    public List<string> GetNextRoundRobin(int count)
     {
         var next = new List<string>();
         while (next.Count < Math.Min(count, _addresses.Count))
         {
-            _next = (_next + 1) % _addresses.Count;
-            next.Add(_addresses[_next]);
+            _roundRobinIndex = (_roundRobinIndex + 1) % _addresses.Count;
+            next.Add(_addresses[_roundRobinIndex]);
         }
 
         return next;

@@ -42,7 +42,7 @@ internal sealed record NeighborsRequest(ulong RequestId) : RingRequest(RequestId
 /// <summary>The response to <see cref="NeighborsRequest"/>.</summary>
 /// <param name="Predecessor">The predecessor, or null if it is unknown.</param>
 /// <param name="RangeStart">The exclusive start of the node's range.</param>
-/// <param name="ConfirmedStart">The exclusive start of its <see cref="ConfirmedRange"/>.</param>
+/// <param name="ConfirmedStart">The exclusive start of its <see cref="ConfirmedKeyRange"/>.</param>
 internal sealed record NeighborsResponse(
     ulong RequestId,
     NodeRef? Predecessor,

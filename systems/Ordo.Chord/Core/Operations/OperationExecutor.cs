@@ -17,7 +17,7 @@ internal sealed class OperationExecutor(
     RequestTracker requests,
     Membership membership,
     Replicator replicator,
-    KeyRange range,
+    OwnedKeyRange range,
     KeyStore store
 )
 {
@@ -32,7 +32,7 @@ internal sealed class OperationExecutor(
     private const int MaxInFlightBytes = 16 * 1024 * 1024;
 
     private readonly Dictionary<EntryName, Queue<Operation>> _queuesByKey = [];
-    private readonly HashSet<EntryName> _partiallyReplicated = [];
+    private readonly HashSet<EntryName> _partiallyReplicatedKeys = [];
     private readonly Dictionary<ulong, OperationOutcome> _cachedOutcomes = [];
     private readonly Queue<(Instant ExpiresAt, ulong OperationId)> _outcomeExpiryQueue = new();
     private readonly Dictionary<ulong, Instant> _inFlightWrites = [];
@@ -45,7 +45,7 @@ internal sealed class OperationExecutor(
 
     public Action<Operation, OutcomeKind, string?, string?> OnOutcome { get; set; } = (_, _, _, _) => { };
 
-    public bool IsWriting => _inFlightWrites.Count > 0;
+    public bool HasWritesInFlight => _inFlightWrites.Count > 0;
 
     private TimeSpan OutcomeRetention => context.Options.OperationTimeout * 2;
 
@@ -79,7 +79,7 @@ internal sealed class OperationExecutor(
 
         if (
             _inFlightCount >= MaxInFlight
-            || (_inFlightBytes > 0 && _inFlightBytes + GetSize(operation) > MaxInFlightBytes)
+            || (_inFlightBytes > 0 && _inFlightBytes + GetOperationSize(operation) > MaxInFlightBytes)
         )
         {
             var kind = operation.Kind.IsWrite() && operation.IsRetry ? OutcomeKind.Unknown : OutcomeKind.Rejected;
@@ -88,7 +88,7 @@ internal sealed class OperationExecutor(
         }
 
         _inFlightCount++;
-        _inFlightBytes += GetSize(operation);
+        _inFlightBytes += GetOperationSize(operation);
         if (operation.Kind.IsWrite())
         {
             _inFlightWrites.Add(operation.OperationId, context.Now);
@@ -126,7 +126,7 @@ internal sealed class OperationExecutor(
         }
     }
 
-    private static int GetSize(Operation operation) => operation.Text?.Length ?? 0;
+    private static int GetOperationSize(Operation operation) => operation.Text?.Length ?? 0;
 
     private static EntryName GetEntryName(Operation operation) => new(operation.KeyId, operation.Key);
 
@@ -144,7 +144,7 @@ internal sealed class OperationExecutor(
     /// <summary>
     /// Whether nobody else may know a newer state of a key, and everybody knows the one that is known here.
     /// </summary>
-    private bool IsKeySynced(EntryName name) => range.IsSynced(name.KeyId) && !_partiallyReplicated.Contains(name);
+    private bool IsKeySynced(EntryName name) => range.IsSynced(name.KeyId) && !_partiallyReplicatedKeys.Contains(name);
 
     /// <summary>
     /// What is known of a key. What a classic node handed over has no key; whoever names its place means it.
@@ -189,7 +189,11 @@ internal sealed class OperationExecutor(
 
         if (context.Now > deadline)
         {
-            Complete(operation, OutcomeKind.Unknown, "the other holders of the key did not answer in time: try again");
+            CompleteOperation(
+                operation,
+                OutcomeKind.Unknown,
+                "the other holders of the key did not answer in time: try again"
+            );
             return;
         }
 
@@ -206,7 +210,7 @@ internal sealed class OperationExecutor(
                         responded.Add(peer);
                         foreach (var entry in fetched.Entries)
                         {
-                            store.Merge(entry, context.Now);
+                            store.MergeEntry(entry, context.Now);
                         }
                     }
 
@@ -249,7 +253,7 @@ internal sealed class OperationExecutor(
         }
         else
         {
-            ReleaseKey(operation, name);
+            ReleaseKeyForNextOperation(operation, name);
             SendReadOutcome(operation, name);
         }
     }
@@ -273,17 +277,17 @@ internal sealed class OperationExecutor(
             Replicate(
                 operation,
                 current,
-                () => Complete(operation, OutcomeKind.Success, null),
+                () => CompleteOperation(operation, OutcomeKind.Success, null),
                 failIfReplicaFull: true
             );
         }
         else if (
             operation.IsRetry
-            && current is { IsHistoryTruncated: true }
+            && current is { IsOperationHistoryTruncated: true }
             && range.LastExpandedAt + OutcomeRetention > context.Now
         )
         {
-            Complete(
+            CompleteOperation(
                 operation,
                 OutcomeKind.Unknown,
                 "the key has changed owners and was written often since: look whether it was done"
@@ -291,18 +295,18 @@ internal sealed class OperationExecutor(
         }
         else if (operation.Kind == OperationKind.PutIfAbsent && current is { IsTombstone: false })
         {
-            Complete(operation, OutcomeKind.AlreadyExists, null);
+            CompleteOperation(operation, OutcomeKind.AlreadyExists, null);
         }
         else if (operation.Kind == OperationKind.Remove && (current is null || current.IsTombstone))
         {
-            Complete(operation, OutcomeKind.NotFound, null);
+            CompleteOperation(operation, OutcomeKind.NotFound, null);
         }
         else if (
             operation.Text is { } text
             && store.SizeInBytes + Encoding.UTF8.GetByteCount(text) > context.Options.MaxStoreBytes
         )
         {
-            Complete(
+            CompleteOperation(
                 operation,
                 OutcomeKind.Rejected,
                 $"node {FormatNodeId(context.Self)} is full: remove keys or add nodes"
@@ -316,10 +320,15 @@ internal sealed class OperationExecutor(
                 entryName,
                 operation.Kind == OperationKind.Remove ? null : operation.Text,
                 operation.OperationId,
-                store.MaxPurgedCounter
+                store.MaxPurgedVersionCounter
             );
-            store.Merge(entry, context.Now);
-            Replicate(operation, entry, () => Complete(operation, OutcomeKind.Success, null), failIfReplicaFull: true);
+            store.MergeEntry(entry, context.Now);
+            Replicate(
+                operation,
+                entry,
+                () => CompleteOperation(operation, OutcomeKind.Success, null),
+                failIfReplicaFull: true
+            );
         }
     }
 
@@ -332,7 +341,7 @@ internal sealed class OperationExecutor(
     /// </param>
     private void Replicate(Operation operation, StoreEntry entry, Action callback, bool failIfReplicaFull)
     {
-        _partiallyReplicated.Add(GetEntryName(operation));
+        _partiallyReplicatedKeys.Add(GetEntryName(operation));
         ContinueReplication(
             operation,
             entry,
@@ -352,18 +361,22 @@ internal sealed class OperationExecutor(
         bool failIfReplicaFull
     )
     {
-        var missing = replicator.GetReplicas();
+        var missing = replicator.GetReplicaNodes();
         missing.RemoveAll(acknowledged.Contains);
         if (missing.Count == 0)
         {
-            _partiallyReplicated.Remove(GetEntryName(operation));
+            _partiallyReplicatedKeys.Remove(GetEntryName(operation));
             callback();
             return;
         }
 
         if (context.Now > deadline)
         {
-            Complete(operation, OutcomeKind.Unknown, "the copies were not taken in time: look whether it was done");
+            CompleteOperation(
+                operation,
+                OutcomeKind.Unknown,
+                "the copies were not taken in time: look whether it was done"
+            );
             return;
         }
 
@@ -379,7 +392,7 @@ internal sealed class OperationExecutor(
                     if (response is StoreResponse storeResponse)
                     {
                         acknowledged.Add(replica);
-                        RecordResponse(operation, entry, storeResponse, replica, responses);
+                        RecordReplicaResponse(operation, entry, storeResponse, replica, responses);
                     }
 
                     if (--pending == 0)
@@ -404,7 +417,7 @@ internal sealed class OperationExecutor(
         }
     }
 
-    private void RecordResponse(
+    private void RecordReplicaResponse(
         Operation operation,
         StoreEntry entry,
         StoreResponse storeResponse,
@@ -422,7 +435,7 @@ internal sealed class OperationExecutor(
             : null;
         foreach (var newerEntry in storeResponse.NewerEntries)
         {
-            store.Merge(newerEntry, context.Now);
+            store.MergeEntry(newerEntry, context.Now);
             responses.HasNewerVersion |= newerEntry.Version > entry.Version;
         }
     }
@@ -443,12 +456,12 @@ internal sealed class OperationExecutor(
                 return;
             }
 
-            ReleaseKey(operation, GetEntryName(operation));
+            ReleaseKeyForNextOperation(operation, GetEntryName(operation));
             context.Send(owner, operation with { IsAddressedToOwner = true, IsRetry = true });
         }
         else if (failIfReplicaFull && responses.Error is { } error)
         {
-            Complete(operation, OutcomeKind.Unknown, error);
+            CompleteOperation(operation, OutcomeKind.Unknown, error);
         }
         else if (responses.HasNewerVersion)
         {
@@ -460,7 +473,7 @@ internal sealed class OperationExecutor(
         }
     }
 
-    private void Complete(Operation operation, OutcomeKind kind, string? error)
+    private void CompleteOperation(Operation operation, OutcomeKind kind, string? error)
     {
         var name = GetEntryName(operation);
         if (!range.Owns(operation.KeyId) || !membership.CanRead)
@@ -479,7 +492,7 @@ internal sealed class OperationExecutor(
             _outcomeExpiryQueue.Enqueue((context.Now + OutcomeRetention, operation.OperationId));
         }
 
-        ReleaseKey(operation, name);
+        ReleaseKeyForNextOperation(operation, name);
         OnOutcome(operation, kind, null, error);
     }
 
@@ -496,7 +509,7 @@ internal sealed class OperationExecutor(
             return false;
         }
 
-        ReleaseKey(operation, name);
+        ReleaseKeyForNextOperation(operation, name);
         OnOutcome(operation, OutcomeKind.Unknown, null, "it waited for too long: look whether it was done");
         return true;
     }
@@ -510,18 +523,18 @@ internal sealed class OperationExecutor(
 
         if (!range.Owns(name.KeyId))
         {
-            _partiallyReplicated.Remove(name); // The new owner makes certain of it by itself, and so does this node should the place come back.
+            _partiallyReplicatedKeys.Remove(name); // The new owner makes certain of it by itself, and so does this node should the place come back.
         }
 
-        ReleaseKey(operation, name);
+        ReleaseKeyForNextOperation(operation, name);
         OnReroute(next);
     }
 
     /// <summary>The next operation on the key may begin.</summary>
-    private void ReleaseKey(Operation operation, EntryName name)
+    private void ReleaseKeyForNextOperation(Operation operation, EntryName name)
     {
         _inFlightCount--;
-        _inFlightBytes -= GetSize(operation);
+        _inFlightBytes -= GetOperationSize(operation);
         _inFlightWrites.Remove(operation.OperationId);
         var waiting = _queuesByKey[name];
         if (waiting.TryDequeue(out var next))
@@ -534,7 +547,7 @@ internal sealed class OperationExecutor(
         }
     }
 
-    private string FormatNodeId(NodeRef other) => context.Options.IdSpace.Format(other.Id);
+    private string FormatNodeId(NodeRef other) => context.Options.IdSpace.FormatId(other.Id);
 
     /// <summary>What the holders of a key have said while it was given to them.</summary>
     private sealed class ReplicaResponses

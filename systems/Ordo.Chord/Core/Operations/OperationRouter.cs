@@ -17,7 +17,7 @@ internal sealed class OperationRouter(
     RoutingTable table,
     Membership membership,
     ChordProtocol protocol,
-    KeyRange range,
+    OwnedKeyRange range,
     OperationExecutor executor
 )
 {
@@ -32,9 +32,9 @@ internal sealed class OperationRouter(
     /// <summary>How many operations may wait for this node to know whether they are its own.</summary>
     private const int MaxDeferredOperations = 4096;
 
-    private readonly Dictionary<ulong, PendingOperation> _pending = [];
+    private readonly Dictionary<ulong, PendingOperation> _pendingOperations = [];
     private readonly Queue<(Instant DueAt, ulong RequestId)> _retryQueue = new();
-    private readonly Queue<(Instant Deadline, Operation Operation)> _deferred = new();
+    private readonly Queue<(Instant Deadline, Operation Operation)> _deferredOperations = new();
     private long _pendingBytes;
     private ulong _lastRequestId = context.Random.NextUInt64() >> 1; // Outcomes for an earlier life of this node find no operation.
 
@@ -58,14 +58,17 @@ internal sealed class OperationRouter(
             IsAddressedToOwner: false,
             IsRetry: false
         );
-        if (Validate(operation) is { } error)
+        if (ValidateOperation(operation) is { } error)
         {
             context.Outbox.AddOutcome(new OperationOutcome(requestId, OutcomeKind.Rejected, null, null, [], error));
             return requestId;
         }
 
-        _pending.Add(requestId, new PendingOperation(operation, context.Now + context.Options.OperationTimeout));
-        _pendingBytes += GetSize(operation);
+        _pendingOperations.Add(
+            requestId,
+            new PendingOperation(operation, context.Now + context.Options.OperationTimeout)
+        );
+        _pendingBytes += GetOperationSize(operation);
         _retryQueue.Enqueue((context.Now + context.Options.RetryInterval, requestId));
         Route(operation);
         return requestId;
@@ -77,7 +80,7 @@ internal sealed class OperationRouter(
         operation = operation with { Path = [.. operation.Path, context.Self] };
         if (operation.Path.Count > context.Options.MaxHops)
         {
-            Reject(
+            RejectOperation(
                 operation,
                 $"the lookup passed {context.Options.MaxHops} nodes and found no owner: the ring is not whole, try again"
             );
@@ -92,7 +95,7 @@ internal sealed class OperationRouter(
         }
         else
         {
-            Defer(operation);
+            DeferOperation(operation);
         }
     }
 
@@ -108,15 +111,15 @@ internal sealed class OperationRouter(
         }
         else
         {
-            Defer(operation);
+            DeferOperation(operation);
         }
     }
 
-    public void Complete(OperationOutcome outcome)
+    public void CompleteOperation(OperationOutcome outcome)
     {
-        if (_pending.Remove(outcome.RequestId, out var pending))
+        if (_pendingOperations.Remove(outcome.RequestId, out var pending))
         {
-            _pendingBytes -= GetSize(pending.Operation);
+            _pendingBytes -= GetOperationSize(pending.Operation);
             context.Outbox.AddOutcome(outcome);
         }
     }
@@ -127,7 +130,7 @@ internal sealed class OperationRouter(
         var outcome = new OperationOutcome(operation.RequestId, kind, context.Self, text, operation.Path, error);
         if (operation.Origin == context.Self)
         {
-            Complete(outcome);
+            CompleteOperation(outcome);
         }
         else
         {
@@ -136,7 +139,7 @@ internal sealed class OperationRouter(
     }
 
     /// <summary>Ends what was not begun. Of a write that came more than once nobody can say that.</summary>
-    public void Reject(Operation operation, string error)
+    public void RejectOperation(Operation operation, string error)
     {
         var mayHaveBeenApplied = operation.IsRetry && operation.Kind.IsWrite();
         SendOutcome(operation, mayHaveBeenApplied ? OutcomeKind.Unknown : OutcomeKind.Rejected, null, error);
@@ -145,9 +148,9 @@ internal sealed class OperationRouter(
     /// <summary>Looks again at what waits for this node's range to become clear.</summary>
     public void RetryDeferred()
     {
-        for (var remaining = _deferred.Count; remaining > 0; remaining--)
+        for (var remaining = _deferredOperations.Count; remaining > 0; remaining--)
         {
-            var (deadline, operation) = _deferred.Dequeue();
+            var (deadline, operation) = _deferredOperations.Dequeue();
             if (deadline > context.Now)
             {
                 RouteDeferred(deadline, operation);
@@ -161,7 +164,7 @@ internal sealed class OperationRouter(
         while (_retryQueue.TryPeek(out var first) && first.DueAt <= context.Now)
         {
             _retryQueue.Dequeue();
-            if (!_pending.TryGetValue(first.RequestId, out var pending))
+            if (!_pendingOperations.TryGetValue(first.RequestId, out var pending))
             {
                 continue;
             }
@@ -208,7 +211,7 @@ internal sealed class OperationRouter(
 
     private void RetryWithIterativeLookup(Operation operation) => protocol.FindSuccessor(operation.KeyId, result =>
         {
-            if (result.Owner is null || !_pending.ContainsKey(operation.RequestId))
+            if (result.Owner is null || !_pendingOperations.ContainsKey(operation.RequestId))
             {
                 return;
             }
@@ -236,8 +239,8 @@ internal sealed class OperationRouter(
     {
         var isRead = operation.Kind is OperationKind.Find or OperationKind.Get or OperationKind.Locate;
         var error =
-            $"no owner of place {context.Options.IdSpace.Format(operation.KeyId)} answered within {context.Options.OperationTimeout.TotalSeconds} s";
-        Complete(
+            $"no owner of place {context.Options.IdSpace.FormatId(operation.KeyId)} answered within {context.Options.OperationTimeout.TotalSeconds} s";
+        CompleteOperation(
             new OperationOutcome(
                 operation.RequestId,
                 OutcomeKind.Unknown,
@@ -249,15 +252,15 @@ internal sealed class OperationRouter(
         );
     }
 
-    private void Defer(Operation operation)
+    private void DeferOperation(Operation operation)
     {
-        if (_deferred.Count >= MaxDeferredOperations)
+        if (_deferredOperations.Count >= MaxDeferredOperations)
         {
-            Reject(operation, "the ring is being mended: try again");
+            RejectOperation(operation, "the ring is being mended: try again");
         }
         else
         {
-            _deferred.Enqueue((context.Now + context.Options.OperationTimeout, operation));
+            _deferredOperations.Enqueue((context.Now + context.Options.OperationTimeout, operation));
         }
     }
 
@@ -274,7 +277,7 @@ internal sealed class OperationRouter(
         }
         else
         {
-            _deferred.Enqueue((deadline, operation));
+            _deferredOperations.Enqueue((deadline, operation));
         }
     }
 
@@ -286,9 +289,9 @@ internal sealed class OperationRouter(
         }
     }
 
-    private static int GetSize(Operation operation) => operation.Text?.Length ?? 0;
+    private static int GetOperationSize(Operation operation) => operation.Text?.Length ?? 0;
 
-    private string? Validate(Operation operation)
+    private string? ValidateOperation(Operation operation)
     {
         if (!membership.IsOnRing)
         {
@@ -296,8 +299,8 @@ internal sealed class OperationRouter(
         }
 
         if (
-            _pending.Count >= MaxPendingOperations
-            || (_pendingBytes > 0 && _pendingBytes + GetSize(operation) > MaxPendingBytes)
+            _pendingOperations.Count >= MaxPendingOperations
+            || (_pendingBytes > 0 && _pendingBytes + GetOperationSize(operation) > MaxPendingBytes)
         )
         {
             return "this node has too much to do: try again";

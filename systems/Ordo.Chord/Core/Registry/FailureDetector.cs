@@ -11,20 +11,20 @@ namespace Ordo.Chord.Core.Registry;
 internal sealed class FailureDetector(FailureDetectorOptions options)
 {
     private readonly Dictionary<int, MonitoredNode> _monitored = [];
-    private RegistryTable? _table;
+    private RegistryTable? _registryTable;
     private int _probesInFlight;
     private Instant _lastTickAt = Instant.DistantPast;
-    private Instant _timeoutsValidFrom = Instant.DistantPast;
+    private Instant _lastLocalPauseAt = Instant.DistantPast;
 
     /// <summary>Watches the nodes of this table, and those only, from now on.</summary>
-    public void UpdateTable(RegistryTable table, Instant now)
+    public void UpdateRegistryTable(RegistryTable table, Instant now)
     {
-        if (ReferenceEquals(table, _table))
+        if (ReferenceEquals(table, _registryTable))
         {
             return;
         }
 
-        _table = table;
+        _registryTable = table;
         foreach (var (id, monitored) in _monitored.ToList())
         {
             if (!ReferenceEquals(table.Find(id), monitored.Node))
@@ -51,7 +51,7 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
     /// <summary>Takes the nodes that are to be asked now; each is to be followed by <see cref="CompleteProbe"/>.</summary>
     public IReadOnlyList<RegisteredNode> StartDueProbes(Instant now)
     {
-        DetectLocalPause(now);
+        DetectLocalProcessPause(now);
         var due = _monitored
             .Values.Where(monitored => monitored.ProbeStartedAt is null && monitored.NextProbeAt <= now)
             .OrderBy(monitored => monitored.NextProbeAt.Microseconds)
@@ -70,7 +70,7 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
     /// <returns>Why the node is dead, as the rest of a sentence; null when it is not, or not yet.</returns>
     public string? CompleteProbe(RegisteredNode node, ProbeOutcome outcome, Instant now)
     {
-        DetectLocalPause(now);
+        DetectLocalProcessPause(now);
         if (
             _monitored.GetValueOrDefault(node.Id) is not { ProbeStartedAt: { } probedAt } monitored
             || !ReferenceEquals(monitored.Node, node)
@@ -92,7 +92,7 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
             ),
             ProbeOutcome.Identified or ProbeOutcome.RespondedWithoutId => OnResponse(monitored),
             ProbeOutcome.ConnectionFailed => OnFailure(monitored, now, "nobody listens at its address"),
-            _ when probedAt < _timeoutsValidFrom => null,
+            _ when probedAt < _lastLocalPauseAt => null,
             _ => OnFailure(monitored, now, "it does not answer"),
         };
     }
@@ -112,7 +112,10 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
     private string? OnIdMismatch(MonitoredNode monitored, int reportedId, Instant now)
     {
         var since = monitored.IdMismatchSince ?? now;
-        if (_table!.Find(reportedId)?.Address == monitored.Node.Address || now - since >= options.ResponseTimeout)
+        if (
+            _registryTable!.Find(reportedId)?.Address == monitored.Node.Address
+            || now - since >= options.ResponseTimeout
+        )
         {
             return $"the node at its address is {reportedId} now";
         }
@@ -124,17 +127,19 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
     private string? OnFailure(MonitoredNode monitored, Instant now, string reason)
     {
         monitored.ConsecutiveFailures++;
-        return monitored.ConsecutiveFailures >= options.MaxFailures && CanDeclareDead(monitored, now) ? reason : null;
+        return monitored.ConsecutiveFailures >= options.MaxConsecutiveFailures && CanDeclareDead(monitored, now)
+            ? reason
+            : null;
     }
 
     private bool CanDeclareDead(MonitoredNode monitored, Instant now) =>
         monitored.HasResponded || now - monitored.MonitoredSince >= options.StartupGracePeriod;
 
-    private void DetectLocalPause(Instant now)
+    private void DetectLocalProcessPause(Instant now)
     {
         if (_lastTickAt != Instant.DistantPast && now - _lastTickAt > options.LocalPauseThreshold)
         {
-            _timeoutsValidFrom = now;
+            _lastLocalPauseAt = now;
         }
 
         _lastTickAt = now;

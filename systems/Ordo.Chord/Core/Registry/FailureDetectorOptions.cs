@@ -26,7 +26,7 @@ internal sealed record FailureDetectorOptions
     /// <summary>
     /// How many times in a row a node may refuse or not answer until it is dead. Default 2: busy machines need time.
     /// </summary>
-    public int MaxFailures { get; init; } = 2;
+    public int MaxConsecutiveFailures { get; init; } = 2;
 
     /// <summary>How many nodes are asked at the same time. Default 256: a connection and a few KB each.</summary>
     public int MaxConcurrentProbes { get; init; } = 256;

@@ -14,7 +14,7 @@ internal sealed class MersenneTwister
     private const uint LowerMask = 0x7FFFFFFF;
 
     private readonly uint[] _state = new uint[StateLength];
-    private int _next = StateLength;
+    private int _nextIndex = StateLength;
 
     /// <summary>Seeds it with a key of at least one number.</summary>
     public MersenneTwister(params ReadOnlySpan<uint> key)
@@ -31,12 +31,12 @@ internal sealed class MersenneTwister
     /// <summary>The next 32 bits.</summary>
     public uint Next()
     {
-        if (_next == StateLength)
+        if (_nextIndex == StateLength)
         {
             Twist();
         }
 
-        var value = _state[_next++];
+        var value = _state[_nextIndex++];
         value ^= value >> 11;
         value ^= (value << 7) & 0x9D2C5680;
         value ^= (value << 15) & 0xEFC60000;
@@ -57,21 +57,21 @@ internal sealed class MersenneTwister
         var index = 1;
         for (int step = 0, keyIndex = 0; step < Math.Max(StateLength, key.Length); step++)
         {
-            Mix(index, 1664525, unchecked(key[keyIndex] + (uint)keyIndex));
+            MixStateWord(index, 1664525, unchecked(key[keyIndex] + (uint)keyIndex));
             index = NextSeedIndex(index);
             keyIndex = (keyIndex + 1) % key.Length;
         }
 
         for (var step = 1; step < StateLength; step++)
         {
-            Mix(index, 1566083941, unchecked((uint)-index));
+            MixStateWord(index, 1566083941, unchecked((uint)-index));
             index = NextSeedIndex(index);
         }
 
         _state[0] = UpperMask;
     }
 
-    private void Mix(int index, uint factor, uint addend) =>
+    private void MixStateWord(int index, uint factor, uint addend) =>
         _state[index] = unchecked(
             (_state[index] ^ ((_state[index - 1] ^ (_state[index - 1] >> 30)) * factor)) + addend
         );
@@ -98,6 +98,6 @@ internal sealed class MersenneTwister
             _state[i] = _state[(i + MiddleOffset) % StateLength] ^ (bits >> 1) ^ ((bits & 1) == 0 ? 0 : TwistMatrix);
         }
 
-        _next = 0;
+        _nextIndex = 0;
     }
 }

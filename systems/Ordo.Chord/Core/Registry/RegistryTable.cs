@@ -20,8 +20,8 @@ internal sealed class RegistryTable
     /// </summary>
     public const int MaxNodes = 1 << 16;
 
-    private readonly ImmutableList<RegisteredNode> _inRegistrationOrder;
-    private readonly ImmutableArray<RegisteredNode> _byId;
+    private readonly ImmutableList<RegisteredNode> _nodesInRegistrationOrder;
+    private readonly ImmutableArray<RegisteredNode> _nodesSortedById;
 
     private RegistryTable(
         int bits,
@@ -31,12 +31,12 @@ internal sealed class RegistryTable
         ImmutableArray<RegisteredNode> byId
     )
     {
-        (Bits, Version, IdGeneratorPosition) = (bits, version, idGeneratorPosition);
-        (_inRegistrationOrder, _byId) = (inRegistrationOrder, byId);
+        (IdBits, Version, IdGeneratorPosition) = (bits, version, idGeneratorPosition);
+        (_nodesInRegistrationOrder, _nodesSortedById) = (inRegistrationOrder, byId);
     }
 
     /// <summary>m: the ring has 2^m places.</summary>
-    public int Bits { get; }
+    public int IdBits { get; }
 
     public ulong Version { get; }
 
@@ -46,9 +46,9 @@ internal sealed class RegistryTable
     public long IdGeneratorPosition { get; }
 
     /// <summary>The nodes in the order in which they registered.</summary>
-    public IReadOnlyList<RegisteredNode> Nodes => _inRegistrationOrder;
+    public IReadOnlyList<RegisteredNode> Nodes => _nodesInRegistrationOrder;
 
-    public bool IsFull => _byId.Length == GetCapacity(Bits);
+    public bool IsFull => _nodesSortedById.Length == GetCapacity(IdBits);
 
     /// <summary>The table of a ring without nodes.</summary>
     public static RegistryTable CreateEmpty(int bits)
@@ -103,11 +103,11 @@ internal sealed class RegistryTable
         } while (Find(id) is not null);
         added = new RegisteredNode(id, address);
         return new RegistryTable(
-            Bits,
+            IdBits,
             Version + 1,
             idGenerator.Position,
-            _inRegistrationOrder.Add(added),
-            _byId.Insert(IndexAtOrAfter(id), added)
+            _nodesInRegistrationOrder.Add(added),
+            _nodesSortedById.Insert(IndexAtOrAfter(id), added)
         );
     }
 
@@ -115,29 +115,32 @@ internal sealed class RegistryTable
     public RegistryTable? WithoutNode(int id) =>
         Find(id) is { } node
             ? new RegistryTable(
-                Bits,
+                IdBits,
                 Version + 1,
                 IdGeneratorPosition,
-                _inRegistrationOrder.Remove(node),
-                _byId.RemoveAt(IndexAtOrAfter(id))
+                _nodesInRegistrationOrder.Remove(node),
+                _nodesSortedById.RemoveAt(IndexAtOrAfter(id))
             )
             : null;
 
     /// <summary>The node with this id; null when there is none.</summary>
     public RegisteredNode? Find(int id) =>
-        IndexAtOrAfter(id) is var index && index < _byId.Length && _byId[index].Id == id ? _byId[index] : null;
+        IndexAtOrAfter(id) is var index && index < _nodesSortedById.Length && _nodesSortedById[index].Id == id
+            ? _nodesSortedById[index]
+            : null;
 
     /// <summary>
     /// The node to which a place belongs: the first at the place, or clockwise from it. The table has a node.
     /// </summary>
-    public RegisteredNode FindSuccessor(int id) => _byId[IndexAtOrAfter(id) % _byId.Length];
+    public RegisteredNode FindSuccessor(int id) => _nodesSortedById[IndexAtOrAfter(id) % _nodesSortedById.Length];
 
     /// <summary>The next node clockwise from this one; a lone node follows itself.</summary>
-    public RegisteredNode GetSuccessor(RegisteredNode node) => _byId[(IndexAtOrAfter(node.Id) + 1) % _byId.Length];
+    public RegisteredNode GetSuccessor(RegisteredNode node) =>
+        _nodesSortedById[(IndexAtOrAfter(node.Id) + 1) % _nodesSortedById.Length];
 
     /// <summary>The next node counter-clockwise from this one; a lone node precedes itself.</summary>
     public RegisteredNode GetPredecessor(RegisteredNode node) =>
-        _byId[(IndexAtOrAfter(node.Id) + _byId.Length - 1) % _byId.Length];
+        _nodesSortedById[(IndexAtOrAfter(node.Id) + _nodesSortedById.Length - 1) % _nodesSortedById.Length];
 
     /// <summary>
     /// The owners of the places 1, 2, 4, … 2^(m−1) after a node, in this order, each once; a lone node has itself.
@@ -145,9 +148,9 @@ internal sealed class RegistryTable
     public IReadOnlyList<RegisteredNode> GetFingers(RegisteredNode node)
     {
         var fingers = new List<RegisteredNode>();
-        for (var i = 0; i < Bits; i++)
+        for (var i = 0; i < IdBits; i++)
         {
-            var finger = FindSuccessor((int)((node.Id + (1L << i)) & GetMaxId(Bits)));
+            var finger = FindSuccessor((int)((node.Id + (1L << i)) & GetMaxId(IdBits)));
             if (!fingers.Contains(finger))
             {
                 fingers.Add(finger);
@@ -166,11 +169,11 @@ internal sealed class RegistryTable
     /// <summary>Where the first node stands whose id is not smaller; behind all when there is none.</summary>
     private int IndexAtOrAfter(int id)
     {
-        var (low, high) = (0, _byId.Length);
+        var (low, high) = (0, _nodesSortedById.Length);
         while (low < high)
         {
             var middle = (low + high) / 2;
-            (low, high) = _byId[middle].Id < id ? (middle + 1, high) : (low, middle);
+            (low, high) = _nodesSortedById[middle].Id < id ? (middle + 1, high) : (low, middle);
         }
 
         return low;

@@ -20,7 +20,7 @@ internal static class RegistryTableCodec
         writer.WriteUInt64(Magic);
         writer.WriteUInt32(FormatVersion);
         writer.WriteUInt32(0);
-        writer.WriteByte((byte)table.Bits);
+        writer.WriteByte((byte)table.IdBits);
         writer.WriteVarUInt64(table.Version);
         writer.WriteVarUInt64((ulong)table.IdGeneratorPosition);
         writer.WriteVarUInt64((ulong)table.Nodes.Count);

@@ -25,12 +25,12 @@ internal sealed class IterativeLookup(
     /// <summary>Where a lookup ends that finds more and more nodes and no owner: a ring whose nodes lie.</summary>
     private const int MaxQueries = 512;
 
-    private readonly HashSet<NodeRef> _seen = [];
+    private readonly HashSet<NodeRef> _seenNodes = [];
     private readonly List<NodeRef> _precedingNodes = [];
     private readonly List<NodeRef> _ownerCandidates = [];
     private readonly HashSet<NodeRef> _presumedOwners = [];
     private readonly List<NodeRef> _path = [];
-    private LookupStepResponse? _localStep;
+    private LookupStepResponse? _localStepResponse;
     private NodeRef? _owner;
     private NodeRef? _closestPreceding;
     private bool _mayHaveCloserOwner;
@@ -39,7 +39,7 @@ internal sealed class IterativeLookup(
 
     public void StartLocally(LookupStepResponse localStep)
     {
-        _localStep = localStep;
+        _localStepResponse = localStep;
         if (localStep.OwnsTarget)
         {
             _owner = context.Self;
@@ -48,11 +48,11 @@ internal sealed class IterativeLookup(
         }
 
         AddCandidates(localStep);
-        QueryNext();
+        QueryNextNode();
     }
 
     /// <summary>Begins at whichever node there is at an address.</summary>
-    public void StartAt(string address)
+    public void StartAtAddress(string address)
     {
         _queryCount++;
         requests.SendToAddress(
@@ -62,8 +62,8 @@ internal sealed class IterativeLookup(
             {
                 if (response is LookupStepResponse step)
                 {
-                    _seen.Add(responder);
-                    HandleStep(responder, step);
+                    _seenNodes.Add(responder);
+                    HandleStepResponse(responder, step);
                 }
                 else
                 {
@@ -77,12 +77,12 @@ internal sealed class IterativeLookup(
     /// <summary>
     /// Asks the best node not asked yet: one that may be the owner, else the one nearest before the place.
     /// </summary>
-    private void QueryNext()
+    private void QueryNextNode()
     {
-        var next = RemoveClosest(_ownerCandidates, static (candidate, target) => candidate.Id - target);
+        var next = RemoveClosestCandidate(_ownerCandidates, static (candidate, target) => candidate.Id - target);
         if (next is null && (_owner is null || _mayHaveCloserOwner))
         {
-            next = RemoveClosest(_precedingNodes, static (candidate, target) => target - candidate.Id);
+            next = RemoveClosestCandidate(_precedingNodes, static (candidate, target) => target - candidate.Id);
             next = _owner is not null && next is not null && !IsClosestPrecedingSoFar(next) ? null : next;
         }
 
@@ -90,20 +90,20 @@ internal sealed class IterativeLookup(
         {
             Complete();
         }
-        else if (next == context.Self && _localStep is not null)
+        else if (next == context.Self && _localStepResponse is not null)
         {
-            HandleStep(next, _localStep);
+            HandleStepResponse(next, _localStepResponse);
         }
         else
         {
-            Query(next);
+            QueryNode(next);
         }
     }
 
     private bool IsClosestPrecedingSoFar(NodeRef candidate) =>
         _closestPreceding is null || target - candidate.Id < target - _closestPreceding.Id;
 
-    private void Query(NodeRef next) =>
+    private void QueryNode(NodeRef next) =>
         requests.Send(
             next,
             requestId => new LookupStepRequest(requestId, target),
@@ -111,19 +111,19 @@ internal sealed class IterativeLookup(
             {
                 if (response is LookupStepResponse step)
                 {
-                    HandleStep(next, step);
+                    HandleStepResponse(next, step);
                 }
                 else
                 {
                     _timeoutCount++;
-                    QueryNext();
+                    QueryNextNode();
                 }
             }
         );
 
-    private void HandleStep(NodeRef responder, LookupStepResponse step)
+    private void HandleStepResponse(NodeRef responder, LookupStepResponse step)
     {
-        if (step != _localStep)
+        if (step != _localStepResponse)
         {
             _path.Add(responder);
         }
@@ -146,14 +146,14 @@ internal sealed class IterativeLookup(
                 AddOwnerCandidate(closerOwner);
             }
 
-            QueryNext();
+            QueryNextNode();
         }
         else
         {
             _closestPreceding =
                 step.OwnerCandidates.Count > 0 && IsClosestPrecedingSoFar(responder) ? responder : _closestPreceding;
             AddCandidates(step);
-            QueryNext();
+            QueryNextNode();
         }
     }
 
@@ -166,7 +166,7 @@ internal sealed class IterativeLookup(
 
         foreach (var closer in step.ClosestPrecedingNodes)
         {
-            if (_seen.Add(closer))
+            if (_seenNodes.Add(closer))
             {
                 _precedingNodes.Add(closer);
             }
@@ -175,14 +175,14 @@ internal sealed class IterativeLookup(
 
     private void AddOwnerCandidate(NodeRef owner)
     {
-        if (_seen.Add(owner) && (_owner is null || owner.Id - target < _owner.Id - target))
+        if (_seenNodes.Add(owner) && (_owner is null || owner.Id - target < _owner.Id - target))
         {
             _presumedOwners.Add(owner);
             _ownerCandidates.Add(owner);
         }
     }
 
-    private NodeRef? RemoveClosest(List<NodeRef> candidates, Func<NodeRef, RingId, RingId> distance)
+    private NodeRef? RemoveClosestCandidate(List<NodeRef> candidates, Func<NodeRef, RingId, RingId> distance)
     {
         NodeRef? best = null;
         foreach (var candidate in candidates)

@@ -53,9 +53,9 @@ internal sealed class BullyElection(NodeContext context, ZabHistory history)
     /// <summary>The servers whose last message came from another cluster. Each is reported once.</summary>
     private readonly HashSet<int> _otherClusterServers = [];
     private State _state;
-    private CoordinatorMessage? _coordinator;
+    private CoordinatorMessage? _coordinatorMessage;
     private Instant _lastElectionAt = Instant.DistantPast;
-    private int _lowerIdResponseCount;
+    private int _lowerRankResponseCount;
 
     private enum State
     {
@@ -66,36 +66,36 @@ internal sealed class BullyElection(NodeContext context, ZabHistory history)
     }
 
     /// <summary>The winner, or null during an election.</summary>
-    public int? Leader => _coordinator?.Sender.Server;
+    public int? Leader => _coordinatorMessage?.Sender.Server;
 
     /// <summary>The winner's announcement, or null during an election.</summary>
-    public CoordinatorMessage? CurrentCoordinator => _coordinator;
+    public CoordinatorMessage? CurrentCoordinatorMessage => _coordinatorMessage;
 
     public Instant NextTickAt { get; private set; } = Instant.DistantFuture;
 
     private ElectionRank OwnRank => new(context.Self, history.Position);
 
-    private bool IsEstablished => _coordinator is { IsEstablished: true };
+    private bool IsLeaderEstablished => _coordinatorMessage is { IsEstablished: true };
 
     /// <summary>Gives up the current leader, if there is one, and schedules an election.</summary>
     public void Start()
     {
-        _coordinator = null;
+        _coordinatorMessage = null;
         TransitionTo(State.Scheduled, Instant.Max(context.Now, _lastElectionAt + MinElectionInterval));
     }
 
     /// <summary>Records that a quorum follows the leader. From now on, no other coordinator replaces it.</summary>
-    public void MarkEstablished()
+    public void MarkLeaderEstablished()
     {
-        if (_coordinator is { IsEstablished: false })
+        if (_coordinatorMessage is { IsEstablished: false })
         {
-            _coordinator = _coordinator with { IsEstablished = true };
+            _coordinatorMessage = _coordinatorMessage with { IsEstablished = true };
         }
     }
 
     /// <summary>Notifies a server that this one has won.</summary>
     public void SendCoordinator(int server) =>
-        Send(server, new CoordinatorMessage(OwnRank, IsEstablished, context.LeaderToken));
+        Send(server, new CoordinatorMessage(OwnRank, IsLeaderEstablished, context.LeaderToken));
 
     public void Receive(ElectionMessage message)
     {
@@ -119,16 +119,16 @@ internal sealed class BullyElection(NodeContext context, ZabHistory history)
             case ElectionRequest:
                 OnElection(sender);
                 break;
-            case HigherIdResponse when _state == State.AwaitingResponses:
+            case HigherRankResponse when _state == State.AwaitingResponses:
                 TransitionTo(State.AwaitingCoordinator, context.Now + CoordinatorTimeout);
                 break;
-            case HigherIdResponse
-                when Leader == context.Self && !IsEstablished && sender.HistoryPosition > history.Position:
+            case HigherRankResponse
+                when Leader == context.Self && !IsLeaderEstablished && sender.HistoryPosition > history.Position:
                 context.Print($"LEADER: Resigning, because server {sender.Server} has a more recent history");
                 Start();
                 break;
-            case LowerIdResponse when _state == State.AwaitingResponses && _awaitedPeers.Remove(sender.Server):
-                _lowerIdResponseCount++;
+            case LowerRankResponse when _state == State.AwaitingResponses && _awaitedPeers.Remove(sender.Server):
+                _lowerRankResponseCount++;
                 WinIfAllResponded();
                 break;
             case CoordinatorMessage coordinator:
@@ -174,7 +174,7 @@ internal sealed class BullyElection(NodeContext context, ZabHistory history)
     {
         context.Print($"Sending out election to {context.Peers.Count} servers");
         _lastElectionAt = context.Now;
-        _lowerIdResponseCount = 0;
+        _lowerRankResponseCount = 0;
         _awaitedPeers.UnionWith(context.Peers);
         foreach (var peer in context.Peers)
         {
@@ -194,7 +194,7 @@ internal sealed class BullyElection(NodeContext context, ZabHistory history)
         }
 
         var isHigher = OwnRank > candidate;
-        Send(candidate.Server, isHigher ? new HigherIdResponse(OwnRank) : new LowerIdResponse(OwnRank));
+        Send(candidate.Server, isHigher ? new HigherRankResponse(OwnRank) : new LowerRankResponse(OwnRank));
 
         var hasLeaderResigned = candidate.Server == Leader;
         if (hasLeaderResigned || (isHigher && _state == State.AwaitingCoordinator))
@@ -206,7 +206,7 @@ internal sealed class BullyElection(NodeContext context, ZabHistory history)
     private void OnCoordinator(CoordinatorMessage coordinator)
     {
         var claimant = coordinator.Sender;
-        if (IsEstablished || claimant.Server == Leader)
+        if (IsLeaderEstablished || claimant.Server == Leader)
         {
             return;
         }
@@ -214,11 +214,11 @@ internal sealed class BullyElection(NodeContext context, ZabHistory history)
         // A coordinator with an older history has won only because it missed an answer. It is rejected.
         if (claimant.HistoryPosition < history.Position)
         {
-            Send(claimant.Server, new HigherIdResponse(OwnRank));
+            Send(claimant.Server, new HigherRankResponse(OwnRank));
             return;
         }
 
-        var isHighest = claimant > OwnRank && (_coordinator is null || claimant > _coordinator.Sender);
+        var isHighest = claimant > OwnRank && (_coordinatorMessage is null || claimant > _coordinatorMessage.Sender);
         if (isHighest || coordinator.IsEstablished)
         {
             AcceptCoordinator(coordinator);
@@ -236,7 +236,7 @@ internal sealed class BullyElection(NodeContext context, ZabHistory history)
     private void DeclareVictory()
     {
         context.Print(
-            $"This server won the election: {_lowerIdResponseCount} servers answered lower_id and none higher_id"
+            $"This server won the election: {_lowerRankResponseCount} servers answered lower_id and none higher_id"
         );
         AcceptCoordinator(new CoordinatorMessage(OwnRank, IsEstablished: false, context.LeaderToken));
         foreach (var peer in context.Peers)
@@ -247,7 +247,7 @@ internal sealed class BullyElection(NodeContext context, ZabHistory history)
 
     private void AcceptCoordinator(CoordinatorMessage coordinator)
     {
-        _coordinator = coordinator;
+        _coordinatorMessage = coordinator;
         TransitionTo(State.Decided, Instant.DistantFuture);
     }
 

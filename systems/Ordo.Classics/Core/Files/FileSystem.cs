@@ -12,7 +12,7 @@ internal sealed class FileSystem
     /// </summary>
     private readonly Dictionary<string, string> _cachedReadResponses = [];
 
-    public string Read(string file)
+    public string ReadFile(string file)
     {
         if (!_files.TryGetValue(file, out var contents))
         {
@@ -29,7 +29,7 @@ internal sealed class FileSystem
     }
 
     /// <summary>Applies a committed change. A change that fails does so in the same way on every server.</summary>
-    public string Apply(FileCommand command)
+    public string ApplyCommand(FileCommand command)
     {
         var (operation, file, text) = command;
         _cachedReadResponses.Remove(file);

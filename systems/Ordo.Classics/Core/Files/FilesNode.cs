@@ -5,12 +5,17 @@ namespace Ordo.Classics.Core.Files;
 /// <summary>The configuration of one <see cref="FilesNode"/>.</summary>
 /// <param name="Self">The number of this server.</param>
 /// <param name="Servers">The numbers of all servers.</param>
-/// <param name="IdSeed">
+/// <param name="RequestAndSessionIdSeed">
 /// A large random number, drawn at every start. Request IDs and session IDs count up from it, so they differ from those
 /// of other servers and of earlier runs without being stored.
 /// </param>
 /// <param name="LeaderToken">The server's <see cref="NodeContext.LeaderToken"/>. No other number may reveal it.</param>
-internal sealed record FilesNodeOptions(int Self, IReadOnlyList<int> Servers, long IdSeed, long LeaderToken)
+internal sealed record FilesNodeOptions(
+    int Self,
+    IReadOnlyList<int> Servers,
+    long RequestAndSessionIdSeed,
+    long LeaderToken
+)
 {
     /// <summary>How much history the leader sends to a follower before the follower must confirm the receipt.</summary>
     public int ReplayWindowBytes { get; init; } = 256 * 1024;
@@ -40,9 +45,9 @@ internal sealed class FilesNode : INode<Message>
     private FileSystem _files = new();
     private int _appliedCount;
 
-    /// <summary>The <see cref="ZabHistory.ResetCount"/> of the history that the files were built from.</summary>
-    private int? _appliedResetCount;
-    private long _nextId;
+    /// <summary>The <see cref="ZabHistory.HistoryResetCount"/> of the history that the files were built from.</summary>
+    private int? _appliedHistoryResetCount;
+    private long _nextRequestOrSessionId;
 
     public FilesNode(FilesNodeOptions options, IReadOnlyList<byte[]> records)
     {
@@ -50,7 +55,7 @@ internal sealed class FilesNode : INode<Message>
         _context = new NodeContext(options.Self, options.Servers, options.LeaderToken);
         _history = new ZabHistory(_context, records);
         _election = new BullyElection(_context, _history);
-        _nextId = options.IdSeed + 1;
+        _nextRequestOrSessionId = options.RequestAndSessionIdSeed + 1;
     }
 
     /// <summary>Whether this server can start from a history file.</summary>
@@ -61,7 +66,7 @@ internal sealed class FilesNode : INode<Message>
     public bool CanImportHistory => _history.AcceptedEpoch == 0;
 
     /// <summary>The contents of a history file for <see cref="Start"/> to import, or null.</summary>
-    public IReadOnlyList<Transaction>? ImportedHistory { private get; set; }
+    public IReadOnlyList<Transaction>? HistoryToImport { private get; set; }
 
     public Instant NextTickAt =>
         Instant.Min(
@@ -75,7 +80,7 @@ internal sealed class FilesNode : INode<Message>
     public void Start(Instant now, Effects<Message> effects)
     {
         _context.BeginStep(now, effects);
-        if (ImportedHistory is { } imported)
+        if (HistoryToImport is { } imported)
         {
             ImportHistory(imported);
         }
@@ -93,7 +98,7 @@ internal sealed class FilesNode : INode<Message>
         }
         else
         {
-            Dispatch((int)from.Number, message);
+            DispatchMessage((int)from.Number, message);
         }
 
         EndStep();
@@ -145,7 +150,7 @@ internal sealed class FilesNode : INode<Message>
         _context.Print($"SERVER: Loaded {transactions.Count} transactions from the given history file.");
     }
 
-    private void Dispatch(int sender, Message message)
+    private void DispatchMessage(int sender, Message message)
     {
         switch (message)
         {
@@ -159,7 +164,7 @@ internal sealed class FilesNode : INode<Message>
                 _follower.Receive(leaderMessage);
                 if (message is NewLeaderCommit && _follower is { IsReady: true, FailureReason: null })
                 {
-                    _election.MarkEstablished();
+                    _election.MarkLeaderEstablished();
                     ForwardPendingRequests(_follower);
                 }
 
@@ -172,7 +177,7 @@ internal sealed class FilesNode : INode<Message>
         UpdateRoles();
         while (_context.LoopbackQueue.TryDequeue(out var message))
         {
-            Dispatch(_context.Self, message);
+            DispatchMessage(_context.Self, message);
             UpdateRoles();
         }
 
@@ -201,8 +206,8 @@ internal sealed class FilesNode : INode<Message>
         _context.LoopbackQueue.Clear();
         _leader =
             _election.Leader == _context.Self ? new ZabLeader(_context, _history, _options.ReplayWindowBytes) : null;
-        _follower = _election.CurrentCoordinator is { } winner
-            ? new ZabFollower(_context, _history, winner, sessionId: _nextId++)
+        _follower = _election.CurrentCoordinatorMessage is { } winner
+            ? new ZabFollower(_context, _history, winner, sessionId: _nextRequestOrSessionId++)
             : null;
         _follower?.Start();
     }
@@ -211,7 +216,7 @@ internal sealed class FilesNode : INode<Message>
     {
         if (!command.IsWrite)
         {
-            Respond(client, _files.Read(command.File));
+            Respond(client, _files.ReadFile(command.FileName));
             return;
         }
 
@@ -221,11 +226,11 @@ internal sealed class FilesNode : INode<Message>
             return;
         }
 
-        var request = new PendingRequest(_nextId++, client, command, _context.Now + RequestTimeout);
+        var request = new PendingRequest(_nextRequestOrSessionId++, client, command, _context.Now + RequestTimeout);
         _pendingRequests.Add(request.Id, request);
         if (_follower is { IsReady: true })
         {
-            Forward(_follower, request);
+            ForwardRequest(_follower, request);
         }
     }
 
@@ -239,11 +244,11 @@ internal sealed class FilesNode : INode<Message>
         var loggedIds = _history.Transactions.Skip(_appliedCount).Select(logged => logged.RequestId).ToHashSet();
         foreach (var request in _pendingRequests.Values.Where(request => !loggedIds.Contains(request.Id)))
         {
-            Forward(follower, request);
+            ForwardRequest(follower, request);
         }
     }
 
-    private static void Forward(ZabFollower follower, PendingRequest request)
+    private static void ForwardRequest(ZabFollower follower, PendingRequest request)
     {
         request.WasSent = true;
         follower.SendRequest(request.Command, request.Id);
@@ -268,12 +273,12 @@ internal sealed class FilesNode : INode<Message>
     /// <summary>Brings the files up to date within one step, so a reader never sees a part of a replay.</summary>
     private void ApplyCommitted()
     {
-        var isRebuilt = _appliedResetCount != _history.ResetCount;
+        var isRebuilt = _appliedHistoryResetCount != _history.HistoryResetCount;
         if (isRebuilt)
         {
             _files = new FileSystem();
             _appliedCount = 0;
-            _appliedResetCount = _history.ResetCount;
+            _appliedHistoryResetCount = _history.HistoryResetCount;
         }
         else if (_appliedCount == _history.CommittedCount)
         {
@@ -282,10 +287,10 @@ internal sealed class FilesNode : INode<Message>
 
         var transactions = _history.Transactions.Take(_appliedCount.._history.CommittedCount).ToList();
         _appliedCount = _history.CommittedCount;
-        _context.Effects.Send(Address.Host, new TransactionsApplied(transactions, IsFullHistory: isRebuilt));
+        _context.Effects.Send(Address.HostProcess, new TransactionsApplied(transactions, IsFullHistory: isRebuilt));
         foreach (var transaction in transactions)
         {
-            var response = _files.Apply(transaction.Command);
+            var response = _files.ApplyCommand(transaction.Command);
             if (_pendingRequests.Remove(transaction.RequestId, out var request))
             {
                 Respond(request.Client, response);

@@ -14,10 +14,10 @@ internal abstract record ElectionMessage(ElectionRank Sender) : Message
 internal sealed record ElectionRequest(ElectionRank Sender) : ElectionMessage(Sender);
 
 /// <summary>Answers an election: the sender ranks higher than the candidate.</summary>
-internal sealed record HigherIdResponse(ElectionRank Sender) : ElectionMessage(Sender);
+internal sealed record HigherRankResponse(ElectionRank Sender) : ElectionMessage(Sender);
 
 /// <summary>Answers an election: the sender ranks lower than the candidate.</summary>
-internal sealed record LowerIdResponse(ElectionRank Sender) : ElectionMessage(Sender);
+internal sealed record LowerRankResponse(ElectionRank Sender) : ElectionMessage(Sender);
 
 /// <summary>Announces that the sender has won.</summary>
 /// <param name="Sender">The winner.</param>
@@ -36,14 +36,14 @@ internal abstract record FollowerMessage : Message;
 /// <param name="SessionId">Distinguishes this session from the follower's earlier ones.</param>
 /// <param name="AcceptedEpoch">The last epoch that the follower has accepted, or 0.</param>
 /// <param name="CommittedCount">The number of transactions that the follower has committed.</param>
-/// <param name="Checksum">The checksum of those transactions.</param>
+/// <param name="CommittedChecksum">The checksum of those transactions.</param>
 /// <param name="LeaderToken">The token from the leader's <see cref="CoordinatorMessage"/> message.</param>
 internal sealed record FollowerInfo(
     ElectionRank Sender,
     long SessionId,
     long AcceptedEpoch,
     int CommittedCount,
-    ulong Checksum,
+    ulong CommittedChecksum,
     long LeaderToken
 ) : FollowerMessage;
 

@@ -56,7 +56,7 @@ internal sealed class ZabLeader
     /// <summary>The initial history of the epoch, followed by the proposals of the epoch.</summary>
     private readonly List<Transaction> _history;
     private readonly int _initialHistoryLength;
-    private readonly Zxid _initialPosition;
+    private readonly Zxid _initialHistoryPosition;
 
     private Phase _phase = Phase.AwaitingQuorum;
     private long _epoch;
@@ -75,7 +75,7 @@ internal sealed class ZabLeader
         _replayWindowBytes = replayWindowBytes;
         _history = [.. ownHistory.Transactions];
         _initialHistoryLength = _history.Count;
-        _initialPosition = ownHistory.Position;
+        _initialHistoryPosition = ownHistory.Position;
         _committedCount = ownHistory.CommittedCount;
         NextTickAt = context.Now + HeartbeatInterval;
     }
@@ -112,7 +112,7 @@ internal sealed class ZabLeader
     /// Whether no connected server has ever adopted a history. It is enough to check the leader, because it resigns if
     /// a more recent history connects.
     /// </summary>
-    private bool IsNewCluster => _initialPosition.Epoch == 0;
+    private bool IsNewCluster => _initialHistoryPosition.Epoch == 0;
 
     public void Receive(int server, FollowerMessage message)
     {
@@ -222,7 +222,7 @@ internal sealed class ZabLeader
 
     private void OnFollowerBeforeQuorum(FollowerSession session)
     {
-        if (session.Info.Sender.HistoryPosition > _initialPosition)
+        if (session.Info.Sender.HistoryPosition > _initialHistoryPosition)
         {
             ResignationReason = $"server {session.Server} has a more recent history";
         }
@@ -268,7 +268,7 @@ internal sealed class ZabLeader
     /// A server that has never accepted an epoch may have lost its disk, and with it transactions that it acknowledged.
     /// It counts only in a new cluster.
     /// </summary>
-    private bool CanVote(FollowerSession session) => IsNewCluster || !session.IsEmpty;
+    private bool CanVote(FollowerSession session) => IsNewCluster || !session.HasEmptyState;
 
     /// <summary>Whether every server is connected, or a quorum has been connected for the bootstrap delay.</summary>
     /// <remarks>
@@ -278,7 +278,7 @@ internal sealed class ZabLeader
     private bool CanBootstrap()
     {
         var waitedCount = _sessions.Values.Count(session =>
-            _heartbeatNumber - session.OpenedAtHeartbeat >= BootstrapDelayHeartbeats
+            _heartbeatNumber - session.OpenedAtHeartbeatNumber >= BootstrapDelayHeartbeats
         );
         return !DisconnectedPeers.Any() || waitedCount >= _context.QuorumSize;
     }
@@ -325,7 +325,7 @@ internal sealed class ZabLeader
 
     /// <summary>Whether this history starts with the transactions that the follower has committed.</summary>
     private bool HasCommittedPrefix(FollowerSession session) =>
-        _ownHistory.GetPrefixChecksum(session.Info.CommittedCount) == session.Info.Checksum;
+        _ownHistory.GetPrefixChecksum(session.Info.CommittedCount) == session.Info.CommittedChecksum;
 
     private void RejectFollower(FollowerSession session)
     {
@@ -351,7 +351,7 @@ internal sealed class ZabLeader
         {
             RejectFollower(session);
         }
-        else if (session.IsEmpty && session.Stage != FollowerStage.EpochAccepted)
+        else if (session.HasEmptyState && session.Stage != FollowerStage.EpochAccepted)
         {
             session.Stage = FollowerStage.AwaitingLeadershipConfirmation;
             session.AwaitedHeartbeat = _heartbeatNumber + 1;
@@ -428,7 +428,7 @@ internal sealed class ZabLeader
     private void OnNewLeaderAck(FollowerSession session)
     {
         session.Stage = FollowerStage.Synchronized;
-        session.LoggedCount = session.ReplayedCount;
+        session.DurableTransactionCount = session.ReplayedCount;
         AdvanceCommit();
         if (_phase == Phase.Broadcast)
         {
@@ -461,14 +461,14 @@ internal sealed class ZabLeader
     {
         if (zxid.Epoch == _epoch && zxid.Counter < _history.Count - _initialHistoryLength)
         {
-            session.LoggedCount = _initialHistoryLength + (int)zxid.Counter + 1;
+            session.DurableTransactionCount = _initialHistoryLength + (int)zxid.Counter + 1;
             AdvanceCommit();
         }
     }
 
     private void AdvanceCommit()
     {
-        while (HasSynchronizedQuorum(session => session.LoggedCount > _committedCount))
+        while (HasSynchronizedQuorum(session => session.DurableTransactionCount > _committedCount))
         {
             Broadcast(new TransactionCommit(_history[_committedCount]), FollowerStage.NewLeaderProposed);
             _committedCount++;
@@ -509,10 +509,10 @@ internal sealed class ZabLeader
     {
         public int Server => server;
         public FollowerInfo Info => info;
-        public long OpenedAtHeartbeat => openedAtHeartbeat;
+        public long OpenedAtHeartbeatNumber => openedAtHeartbeat;
 
         /// <summary>Whether the follower has never accepted an epoch, as far as its disk shows.</summary>
-        public bool IsEmpty => info.AcceptedEpoch == 0;
+        public bool HasEmptyState => info.AcceptedEpoch == 0;
 
         public FollowerStage Stage { get; set; }
         public Instant LastSeenAt { get; set; }
@@ -521,7 +521,7 @@ internal sealed class ZabLeader
         public int ReplayedCount { get; set; }
 
         /// <summary>How much of the history is known to be durable on the follower.</summary>
-        public int LoggedCount { get; set; }
+        public int DurableTransactionCount { get; set; }
 
         /// <summary>The heartbeat that must be acknowledged before the replay starts or continues.</summary>
         public long AwaitedHeartbeat { get; set; }

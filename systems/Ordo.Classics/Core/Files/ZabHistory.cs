@@ -69,7 +69,7 @@ internal sealed class ZabHistory
     public long ClusterId { get; private set; }
 
     /// <summary>How often a replay has replaced the transactions of an imported file.</summary>
-    public int ResetCount { get; private set; }
+    public int HistoryResetCount { get; private set; }
 
     /// <summary>How recent the history is: the current epoch, and the number of transactions logged in it.</summary>
     /// <remarks>
@@ -162,7 +162,7 @@ internal sealed class ZabHistory
     {
         _writer.Clear();
         _writer.WriteByte((byte)kind);
-        WriteContent(transaction);
+        WriteTransactionContent(transaction);
         _writer.WriteVarInt64(transaction.Origin);
         _writer.WriteVarInt64(transaction.RequestId);
         PersistAndApply(_writer.ToArray());
@@ -171,12 +171,12 @@ internal sealed class ZabHistory
     /// <summary>
     /// Writes the parts of a transaction that a history file contains too. The checksum covers these.
     /// </summary>
-    private void WriteContent(Transaction transaction)
+    private void WriteTransactionContent(Transaction transaction)
     {
         _writer.WriteVarInt64(transaction.Zxid.Epoch);
         _writer.WriteVarInt64(transaction.Zxid.Counter);
         _writer.WriteString(transaction.Command.Operation);
-        _writer.WriteString(transaction.Command.File);
+        _writer.WriteString(transaction.Command.FileName);
         _writer.WriteString(transaction.Command.Text);
     }
 
@@ -230,7 +230,7 @@ internal sealed class ZabHistory
         if (_replayPrefixLength < CommittedCount)
         {
             CommittedCount = _replayPrefixLength;
-            ResetCount++;
+            HistoryResetCount++;
         }
 
         var discardedCount = _transactions.Count - _replayPrefixLength;
@@ -245,7 +245,7 @@ internal sealed class ZabHistory
     private void AddTransaction(Transaction transaction)
     {
         _writer.Clear();
-        WriteContent(transaction);
+        WriteTransactionContent(transaction);
         _checksums.Add(Hash64.Compute(_writer.WrittenSpan, seed: _checksums[^1]));
         _transactions.Add(transaction);
     }

@@ -28,7 +28,7 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? storedSt
 
     private const int MaxHoldBackQueueLength = 16_384;
 
-    private readonly PendingRequestTable _clients = new(settings);
+    private readonly PendingRequestTable _pendingRequests = new(settings);
 
     /// <summary>The other servers that have joined the epoch, each with the next sequence number it must use.</summary>
     private readonly Dictionary<int, long> _nextSequenceByPeer = [];
@@ -68,7 +68,7 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? storedSt
     {
         if (from.IsClient)
         {
-            _clients.Add(from, now, effects);
+            _pendingRequests.Add(from, now, effects);
         }
         else if (message is EpochMessage epochMessage)
         {
@@ -95,7 +95,11 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? storedSt
     public void Tick(Instant now, Effects<Message> effects)
     {
         NextTickAt = now + NodeSettings.TickInterval;
-        _clients.FailExpired(now, "The multicast protocol needs all servers. Check that they are running.", effects);
+        _pendingRequests.FailExpired(
+            now,
+            "The multicast protocol needs all servers. Check that they are running.",
+            effects
+        );
         if (_multicast.HoldBackQueue.Count == 0)
         {
             _lastProgressAt = now;
@@ -167,7 +171,7 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? storedSt
             case MulticastRequest request:
                 var timestamp = new LamportTimestamp(request.LogicalTime, sender);
                 var clock = _multicast.ReceiveMessage(new MulticastMessage<long>(timestamp, request.RequestId)).Clock;
-                Persist(effects);
+                PersistState(effects);
                 SendToPeers(
                     new MulticastRequestAck(_epoch, _nextSequence++, clock, request.LogicalTime, sender),
                     effects
@@ -204,7 +208,7 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? storedSt
 
         if (
             _inFlightCount == MaxInFlight
-            || _clients.All.FirstOrDefault(candidate => candidate.SentAt is null) is not { } request
+            || _pendingRequests.All.FirstOrDefault(candidate => candidate.SentAt is null) is not { } request
         )
         {
             return false;
@@ -213,7 +217,7 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? storedSt
         _inFlightCount++;
         request.SentAt = now;
         var time = _multicast.Multicast(request.Id).Timestamp.Time;
-        Persist(effects);
+        PersistState(effects);
         SendToPeers(new MulticastRequest(_epoch, _nextSequence++, time, request.Id), effects);
         return true;
     }
@@ -229,7 +233,7 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? storedSt
             if (message.Timestamp.Sender == Self)
             {
                 _inFlightCount--;
-                _clients.Respond(message.Payload, new IdIssuedResponse(_lastId), effects);
+                _pendingRequests.Respond(message.Payload, new IdIssuedResponse(_lastId), effects);
             }
         }
     }
@@ -245,7 +249,7 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? storedSt
         _nextSequence = 0;
         _inFlightCount = 0;
         _reportedMissingCount = 0;
-        foreach (var request in _clients.All)
+        foreach (var request in _pendingRequests.All)
         {
             request.SentAt = null;
         }
@@ -255,7 +259,7 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? storedSt
         // An empty directory stays empty until there is an ID to store, so that it is not mistaken for a valid copy.
         if (storedState is not null || HighestReservedId > 0)
         {
-            Persist(effects);
+            PersistState(effects);
         }
 
         SendJoinToMissingPeers(effects);
@@ -273,7 +277,7 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? storedSt
     private void ReportMissingPeers(Effects<Message> effects)
     {
         var missing = MissingPeers.ToList();
-        if (missing.Count == 0 || missing.Count == _reportedMissingCount || !_clients.All.Any())
+        if (missing.Count == 0 || missing.Count == _reportedMissingCount || !_pendingRequests.All.Any())
         {
             return;
         }
@@ -299,7 +303,7 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? storedSt
         _lastId = _epoch.BaseId;
     }
 
-    private void Persist(Effects<Message> effects) =>
+    private void PersistState(Effects<Message> effects) =>
         effects.PersistSnapshot(
             new ServerState(OrderingProtocol.Multicast, settings.ServerCount, _epoch.Number, HighestReservedId).Encode()
         );

@@ -9,6 +9,6 @@ internal static class NodeFactory
             protocol == OrderingProtocol.Primary
                 ? new PrimaryBackupNode(settings, storedState)
                 : new MulticastNode(settings, storedState);
-        return new NumberJumpFilter(node, settings.ServerNumber, storedState);
+        return new CounterJumpFilter(node, settings.ServerNumber, storedState);
     }
 }

@@ -22,5 +22,5 @@ internal sealed record NodeSettings(int ServerNumber, int ServerCount, TimeSpan 
     public static int GetQuorumSize(int serverCount) => (serverCount / 2) + 1;
 
     /// <summary>Returns how many servers it takes to include at least one server of every quorum.</summary>
-    public static int GetMinOverlapSize(int serverCount) => serverCount - GetQuorumSize(serverCount) + 1;
+    public static int GetMinSizeToOverlapEveryQuorum(int serverCount) => serverCount - GetQuorumSize(serverCount) + 1;
 }

@@ -29,7 +29,7 @@ internal sealed partial class PrimaryBackupNode
                 OnLegacyServerDetected(sender, now, effects);
                 return true;
             case LegacyInsertIntoQueue:
-                Enqueue(sender, ++_legacyRequestCount, now, effects);
+                EnqueueRequest(sender, ++_legacyRequestCount, now, effects);
                 return true;
             case LegacyUpdateId update when _role == Role.BackupOfLegacyPrimary:
                 OnLegacyUpdateId(update, now, effects);
@@ -69,14 +69,14 @@ internal sealed partial class PrimaryBackupNode
     }
 
     /// <summary>Server 1 may have committed IDs with legacy servers alone, which cannot report their values.</summary>
-    private bool CanRestoreFrom(int server) => Self != InitialPrimary || !_legacyServers.Contains(server);
+    private bool CanRestoreStateFrom(int server) => Self != InitialPrimary || !_legacyServers.Contains(server);
 
     private void FollowLegacyPrimary(Instant now, Effects<Message> effects)
     {
         if (_role != Role.BackupOfLegacyPrimary)
         {
             EnterRole(Role.BackupOfLegacyPrimary, now);
-            ReportReady(effects);
+            PrintReadyMessage(effects);
             ForwardRequests(_ => true, now, effects);
         }
     }
@@ -84,7 +84,7 @@ internal sealed partial class PrimaryBackupNode
     /// <summary>The update does not say which request it is for, so the oldest one gets the ID.</summary>
     private void OnLegacyUpdateId(LegacyUpdateId update, Instant now, Effects<Message> effects)
     {
-        var request = update.Requester == Self ? _clients.All.FirstOrDefault() : null;
+        var request = update.Requester == Self ? _pendingRequests.All.FirstOrDefault() : null;
 
         // A legacy primary counts in steps of one and never skips ahead to a backup's value. After one stray update
         // with a high ID, all real IDs would look like repeats. A jump therefore counts only once the next update
@@ -112,7 +112,7 @@ internal sealed partial class PrimaryBackupNode
         RaiseLastId(update.Id, effects);
         if (request is not null)
         {
-            _clients.Respond(request.Id, response, effects);
+            _pendingRequests.Respond(request.Id, response, effects);
         }
     }
 }

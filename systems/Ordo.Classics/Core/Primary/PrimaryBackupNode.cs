@@ -26,26 +26,26 @@ namespace Ordo.Classics.Core.Primary;
 /// </remarks>
 internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerState? storedState) : INode<Message>
 {
-    private readonly PendingRequestTable _clients = new(settings);
+    private readonly PendingRequestTable _pendingRequests = new(settings);
 
     /// <summary>The servers that failed to respond. A broadcast does not wait for them.</summary>
     private readonly HashSet<int> _downServers = [];
 
     /// <summary>The responses to the probes of a server that is recovering or searching.</summary>
-    private readonly Dictionary<int, StatusResponse> _statuses = [];
+    private readonly Dictionary<int, StatusResponse> _peerStatuses = [];
 
     /// <summary>The servers that have promised the view of this candidate.</summary>
-    private readonly HashSet<int> _promises = [];
+    private readonly HashSet<int> _promisedServers = [];
 
     /// <summary>The backups that have responded to this primary since they were last down.</summary>
     private readonly HashSet<int> _connectedBackups = [];
 
-    private readonly RequestQueue _queue = new();
-    private PendingBroadcast? _broadcast;
+    private readonly RequestQueue _requestQueue = new();
+    private PendingBroadcast? _pendingBroadcast;
 
     private long _view = storedState?.View ?? 0;
     private long _lastId = storedState?.LastId ?? 0;
-    private bool _hasState = storedState is not null;
+    private bool _hasStoredState = storedState is not null;
 
     private Role _role;
 
@@ -88,7 +88,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
     {
         if (from.IsClient)
         {
-            if (_clients.Add(from, now, effects) is { } request)
+            if (_pendingRequests.Add(from, now, effects) is { } request)
             {
                 ForwardRequest(request, now, effects);
             }
@@ -110,7 +110,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
             case StatusResponse status when status.Incarnation == settings.Incarnation:
                 OnStatusResponse(sender, status, now, effects);
                 break;
-            case var _ when !_hasState:
+            case var _ when !_hasStoredState:
                 // This server may have lost promises and values, so it must not be counted in any quorum.
                 break;
             case var _ when _role == Role.Recovering:
@@ -118,7 +118,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
                 // servers of a new cluster that are still empty would wait forever for copies of their data.
                 break;
             case InsertIntoQueue insert when insert.View == _view:
-                Enqueue(sender, insert.RequestId, now, effects);
+                EnqueueRequest(sender, insert.RequestId, now, effects);
                 break;
             case UpdateId update when sender == GetViewOwner(update.View):
                 OnUpdateId(sender, update, now, effects);
@@ -138,7 +138,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
     public void OnDisconnected(Address peer, Instant now, Effects<Message> effects)
     {
         var server = (int)peer.Number;
-        MarkDown(server, effects);
+        MarkServerDown(server, effects);
         if (_role == Role.Backup && server == GetViewOwner(_view))
         {
             StartPrimarySearch(now, effects);
@@ -152,13 +152,13 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
     public void Tick(Instant now, Effects<Message> effects)
     {
         NextTickAt = now + NodeSettings.TickInterval;
-        _clients.FailExpired(now, "Check that the primary and a quorum of the servers are running.", effects);
+        _pendingRequests.FailExpired(now, "Check that the primary and a quorum of the servers are running.", effects);
         var hasTimedOut = now - _timeoutStartedAt >= settings.FailureTimeout;
         switch (_role)
         {
             case Role.Recovering or Role.Searching:
                 SendToPeers(new StatusRequest(settings.Incarnation), effects);
-                EvaluateStatuses(now, effects);
+                EvaluatePeerStatuses(now, effects);
                 break;
             case Role.Candidate when hasTimedOut:
                 StartPrimarySearch(now, effects);
@@ -171,7 +171,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
                 SendHeartbeats(effects);
                 break;
             case Role.Backup when hasTimedOut:
-                MarkDown(GetViewOwner(_view), effects);
+                MarkServerDown(GetViewOwner(_view), effects);
                 StartPrimarySearch(now, effects);
                 break;
             case Role.Backup:
@@ -188,7 +188,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         switch (_role)
         {
             case Role.Primary:
-                Enqueue(Self, request.Id, now, effects);
+                EnqueueRequest(Self, request.Id, now, effects);
                 break;
             case Role.Backup:
                 request.SentAt = now;
@@ -207,7 +207,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         Effects<Message> effects
     )
     {
-        foreach (var request in _clients.All.Where(isDue).ToList())
+        foreach (var request in _pendingRequests.All.Where(isDue).ToList())
         {
             ForwardRequest(request, now, effects);
         }
@@ -215,13 +215,15 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
 
     // The broadcast, step 2: the primary queues the requests and runs one broadcast at a time.
 
-    private void Enqueue(int requester, long requestId, Instant now, Effects<Message> effects)
+    private void EnqueueRequest(int requester, long requestId, Instant now, Effects<Message> effects)
     {
         // A candidate queues too, because its backups forward their requests as soon as they have promised.
         var acceptsRequests = _role is Role.Primary or Role.Candidate;
         var isInBroadcast =
-            _broadcast?.Update is { } update && update.Requester == requester && update.RequestIds.Contains(requestId);
-        if (acceptsRequests && !isInBroadcast && _queue.TryEnqueue(requester, requestId))
+            _pendingBroadcast?.Update is { } update
+            && update.Requester == requester
+            && update.RequestIds.Contains(requestId);
+        if (acceptsRequests && !isInBroadcast && _requestQueue.TryEnqueue(requester, requestId))
         {
             effects.Print($"Primary server received an message from server {requester}");
             RunBroadcasts(now, effects);
@@ -232,18 +234,18 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
     {
         while (_role == Role.Primary)
         {
-            if (_broadcast is not null && !TryCommit(_broadcast, effects))
+            if (_pendingBroadcast is not null && !TryCommit(_pendingBroadcast, effects))
             {
                 return;
             }
 
-            _broadcast = null;
-            if (_queue.IsEmpty)
+            _pendingBroadcast = null;
+            if (_requestQueue.IsEmpty)
             {
                 return;
             }
 
-            var (requester, requestIds) = _queue.DequeueBatch();
+            var (requester, requestIds) = _requestQueue.DequeueBatch();
             StartBroadcast(requester, requestIds, now, effects);
         }
     }
@@ -251,11 +253,11 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
     private void StartBroadcast(int requester, IReadOnlyList<long> requestIds, Instant now, Effects<Message> effects)
     {
         var update = new UpdateId(_view, _lastId + requestIds.Count, requester, requestIds, IsCommitted: false);
-        Apply(update, effects);
-        _broadcast = new PendingBroadcast(update, now) { StoredBy = { Self } };
+        ApplyUpdate(update, effects);
+        _pendingBroadcast = new PendingBroadcast(update, now) { StoredByServers = { Self } };
         foreach (var backup in settings.Peers.Where(backup => backup != requester && !_downServers.Contains(backup)))
         {
-            _broadcast.AwaitedBackups.Add(backup);
+            _pendingBroadcast.AwaitedBackups.Add(backup);
             effects.Send(Address.ForNode(backup), update);
         }
     }
@@ -271,8 +273,8 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         }
 
         FollowPrimary(update.View, now, effects);
-        Apply(update, effects);
-        ReportReady(effects);
+        ApplyUpdate(update, effects);
+        PrintReadyMessage(effects);
         if (update.IsCommitted)
         {
             RespondToClients(update, effects);
@@ -283,7 +285,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         }
     }
 
-    private void Apply(UpdateId update, Effects<Message> effects)
+    private void ApplyUpdate(UpdateId update, Effects<Message> effects)
     {
         // A server that has missed updates first jumps to the value before this one.
         for (var id = update.FirstId - 1; id <= update.Id; id++)
@@ -296,7 +298,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
     {
         foreach (var (index, requestId) in update.RequestIds.Index())
         {
-            _clients.Respond(requestId, new IdIssuedResponse(update.FirstId + index), effects);
+            _pendingRequests.Respond(requestId, new IdIssuedResponse(update.FirstId + index), effects);
         }
     }
 
@@ -316,15 +318,15 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
             return;
         }
 
-        MarkConnected(backup, effects);
+        MarkBackupConnected(backup, effects);
 
         // A backup can be ahead because of an interrupted broadcast in an earlier view. Values never decrease, so the
         // primary skips ahead. That value is not an acknowledgment, because it may be older than the current request.
         RaiseLastId(ack.LastId, effects);
-        if (_broadcast is not null && ack.Id == _broadcast.Update.Id)
+        if (_pendingBroadcast is not null && ack.Id == _pendingBroadcast.Update.Id)
         {
-            _broadcast.StoredBy.Add(backup);
-            _broadcast.AwaitedBackups.Remove(backup);
+            _pendingBroadcast.StoredByServers.Add(backup);
+            _pendingBroadcast.AwaitedBackups.Remove(backup);
             RunBroadcasts(now, effects);
         }
     }
@@ -339,23 +341,23 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         var update = broadcast.Update;
         if (_legacyServers.Contains(update.Requester))
         {
-            broadcast.StoredBy.Add(update.Requester); // It answers its client as soon as it gets the update.
+            broadcast.StoredByServers.Add(update.Requester); // It answers its client as soon as it gets the update.
         }
 
-        if (broadcast.StoredBy.Count < settings.QuorumSize)
+        if (broadcast.StoredByServers.Count < settings.QuorumSize)
         {
             // The requesting server is needed for the quorum. It gets the update now, but must not answer yet. If it
             // counted itself, it could rely on a copy that the primary has lost with its disk in the meantime.
-            if (update.Requester != Self && !broadcast.IncludesRequester)
+            if (update.Requester != Self && !broadcast.WasSentToRequester)
             {
-                broadcast.IncludesRequester = true;
+                broadcast.WasSentToRequester = true;
                 effects.Send(Address.ForNode(update.Requester), update);
             }
 
             return false;
         }
 
-        ReportReady(effects);
+        PrintReadyMessage(effects);
         if (update.Requester == Self)
         {
             RespondToClients(update, effects);
@@ -370,11 +372,11 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
 
     private void SkipUnresponsiveBackups(Instant now, Effects<Message> effects)
     {
-        if (_broadcast is not null && now - _broadcast.StartedAt >= settings.FailureTimeout)
+        if (_pendingBroadcast is not null && now - _pendingBroadcast.StartedAt >= settings.FailureTimeout)
         {
-            foreach (var backup in _broadcast.AwaitedBackups.ToList())
+            foreach (var backup in _pendingBroadcast.AwaitedBackups.ToList())
             {
-                MarkDown(backup, effects);
+                MarkServerDown(backup, effects);
             }
 
             RunBroadcasts(now, effects);
@@ -387,9 +389,9 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         foreach (var backup in settings.Peers)
         {
             var heartbeat = new UpdateId(_view, _lastId, Self, RequestIds: [], IsCommitted: false);
-            if (_broadcast is { Update: var update })
+            if (_pendingBroadcast is { Update: var update })
             {
-                var mustWait = backup == update.Requester && !_broadcast.IncludesRequester;
+                var mustWait = backup == update.Requester && !_pendingBroadcast.WasSentToRequester;
                 heartbeat = mustWait ? heartbeat with { Id = update.FirstId - 1 } : update;
             }
 
@@ -404,7 +406,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
     {
         EnterRole(_view == 0 ? Role.Recovering : Role.Searching, now);
         SendToPeers(new StatusRequest(settings.Incarnation), effects);
-        EvaluateStatuses(now, effects);
+        EvaluatePeerStatuses(now, effects);
     }
 
     private void OnStatusRequest(int sender, StatusRequest probe, Effects<Message> effects)
@@ -412,7 +414,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         var hasPrimary = _role is not (Role.Recovering or Role.Searching);
         effects.Send(
             Address.ForNode(sender),
-            new StatusResponse(probe.Incarnation, _hasState, hasPrimary, _view, _lastId)
+            new StatusResponse(probe.Incarnation, _hasStoredState, hasPrimary, _view, _lastId)
         );
     }
 
@@ -423,27 +425,28 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
             return;
         }
 
-        _statuses[sender] = status;
+        _peerStatuses[sender] = status;
         if (status.HasState)
         {
             _downServers.Remove(sender);
         }
         else
         {
-            MarkDown(sender, effects);
+            MarkServerDown(sender, effects);
         }
 
-        EvaluateStatuses(now, effects);
+        EvaluatePeerStatuses(now, effects);
     }
 
-    private void EvaluateStatuses(Instant now, Effects<Message> effects)
+    private void EvaluatePeerStatuses(Instant now, Effects<Message> effects)
     {
         if (_role == Role.Recovering)
         {
-            Recover(now, effects);
+            RecoverStateFromPeers(now, effects);
         }
 
-        var countWithoutPrimary = 1 + _statuses.Values.Count(status => status is { HasState: true, HasPrimary: false });
+        var countWithoutPrimary =
+            1 + _peerStatuses.Values.Count(status => status is { HasState: true, HasPrimary: false });
         if (_role == Role.Searching && countWithoutPrimary >= settings.QuorumSize && ShouldTakeOver(now))
         {
             StartView(now, effects);
@@ -470,7 +473,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
 
     private void StartView(Instant now, Effects<Message> effects)
     {
-        var view = _statuses.Values.Select(status => status.View).Append(_view).Max() + 1;
+        var view = _peerStatuses.Values.Select(status => status.View).Append(_view).Max() + 1;
         while (GetViewOwner(view) != Self)
         {
             view++;
@@ -500,9 +503,9 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         }
 
         _downServers.Remove(sender);
-        _promises.Add(sender);
+        _promisedServers.Add(sender);
         RaiseLastId(promise.LastId, effects);
-        if (_promises.Count < settings.QuorumSize)
+        if (_promisedServers.Count < settings.QuorumSize)
         {
             return;
         }
@@ -537,10 +540,10 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
     /// of, and that candidate may still count the promise. Every view is stored by its owner before it is announced,
     /// and every value by its primary, so the responses of all servers cover whatever this server has lost.
     /// </remarks>
-    private void Recover(Instant now, Effects<Message> effects)
+    private void RecoverStateFromPeers(Instant now, Effects<Message> effects)
     {
-        var statuses = _statuses.Values;
-        if (_hasState && statuses.Any(status => status.View > 0))
+        var statuses = _peerStatuses.Values;
+        if (_hasStoredState && statuses.Any(status => status.View > 0))
         {
             // This server has lost nothing. It has only missed the start of the first view.
             _role = Role.Searching;
@@ -549,18 +552,19 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         }
 
         var isNewCluster = statuses.All(status => status.View == 0);
-        var survivorCount = _statuses.Count(peer => peer.Value.HasState && CanRestoreFrom(peer.Key));
-        var hasEnoughCopies = isNewCluster || survivorCount >= NodeSettings.GetMinOverlapSize(settings.ServerCount);
-        if (statuses.Count < settings.Peers.Count || !(_hasState || hasEnoughCopies))
+        var survivorCount = _peerStatuses.Count(peer => peer.Value.HasState && CanRestoreStateFrom(peer.Key));
+        var hasEnoughCopies =
+            isNewCluster || survivorCount >= NodeSettings.GetMinSizeToOverlapEveryQuorum(settings.ServerCount);
+        if (statuses.Count < settings.Peers.Count || !(_hasStoredState || hasEnoughCopies))
         {
-            ReportWaiting(now, effects);
+            PrintWaitingMessage(now, effects);
             return;
         }
 
-        if (!_hasState)
+        if (!_hasStoredState)
         {
-            _hasState = true;
-            Persist(effects);
+            _hasStoredState = true;
+            PersistState(effects);
             JoinView(statuses.Select(status => status.View).DefaultIfEmpty().Max(), effects);
             RaiseLastId(statuses.Select(status => status.LastId).DefaultIfEmpty().Max(), effects);
             SendToPeers(new StatusRequest(settings.Incarnation), effects);
@@ -575,14 +579,14 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         }
     }
 
-    private void ReportWaiting(Instant now, Effects<Message> effects)
+    private void PrintWaitingMessage(Instant now, Effects<Message> effects)
     {
-        if (!_hasReportedWaiting && !_hasState && now - _timeoutStartedAt >= 5 * settings.FailureTimeout)
+        if (!_hasReportedWaiting && !_hasStoredState && now - _timeoutStartedAt >= 5 * settings.FailureTimeout)
         {
             _hasReportedWaiting = true;
             effects.Print(
                 $"Server {Self} has no data. It waits until all other servers respond, and until either all are new "
-                    + $"or {NodeSettings.GetMinOverlapSize(settings.ServerCount)} of them have their data"
+                    + $"or {NodeSettings.GetMinSizeToOverlapEveryQuorum(settings.ServerCount)} of them have their data"
             );
         }
     }
@@ -591,11 +595,11 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
     {
         _role = role;
         _timeoutStartedAt = now;
-        _statuses.Clear();
-        _promises.Clear();
+        _peerStatuses.Clear();
+        _promisedServers.Clear();
         _connectedBackups.Clear();
-        _queue.Clear();
-        _broadcast = null;
+        _requestQueue.Clear();
+        _pendingBroadcast = null;
         _hasReportedAllConnected = false;
     }
 
@@ -604,7 +608,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         if (view > _view)
         {
             _view = view;
-            Persist(effects);
+            PersistState(effects);
         }
     }
 
@@ -614,16 +618,16 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         {
             effects.Print($"Updated id from {_lastId} to {id} on server {Self}");
             _lastId = id;
-            Persist(effects);
+            PersistState(effects);
         }
     }
 
-    private void Persist(Effects<Message> effects) =>
+    private void PersistState(Effects<Message> effects) =>
         effects.PersistSnapshot(
             new ServerState(OrderingProtocol.Primary, settings.ServerCount, _view, _lastId).Encode()
         );
 
-    private void MarkConnected(int backup, Effects<Message> effects)
+    private void MarkBackupConnected(int backup, Effects<Message> effects)
     {
         _downServers.Remove(backup);
         if (_connectedBackups.Add(backup))
@@ -638,17 +642,17 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         }
     }
 
-    private void MarkDown(int server, Effects<Message> effects)
+    private void MarkServerDown(int server, Effects<Message> effects)
     {
         _downServers.Add(server);
-        _broadcast?.AwaitedBackups.Remove(server);
+        _pendingBroadcast?.AwaitedBackups.Remove(server);
         if (_connectedBackups.Remove(server))
         {
             effects.Print($"Primary server lost its connection to server {server}");
         }
     }
 
-    private void ReportReady(Effects<Message> effects)
+    private void PrintReadyMessage(Effects<Message> effects)
     {
         if (!_isReady)
         {
@@ -668,12 +672,12 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
     /// <summary>The update that the primary is broadcasting. There is at most one at a time.</summary>
     private sealed record PendingBroadcast(UpdateId Update, Instant StartedAt)
     {
-        public HashSet<int> StoredBy { get; } = [];
+        public HashSet<int> StoredByServers { get; } = [];
 
         /// <summary>The live backups that must acknowledge before the requesting server is updated.</summary>
         public HashSet<int> AwaitedBackups { get; } = [];
 
         /// <summary>Whether the requesting server has been asked to store the update before it is committed.</summary>
-        public bool IncludesRequester { get; set; }
+        public bool WasSentToRequester { get; set; }
     }
 }

@@ -26,7 +26,7 @@ internal sealed class SequencerNode : INode<SequencerMessage>
     /// The positions of servers that are no longer configured, by port. Without its position, a server that returns
     /// would get all IDs again.
     /// </summary>
-    private readonly Dictionary<int, long> _formerServers;
+    private readonly Dictionary<int, long> _formerServerPositions;
 
     /// <summary>The clients that await a response, ordered by ID. The host limits their number.</summary>
     private readonly Queue<(Address Client, long Id)> _pendingRequests = [];
@@ -40,14 +40,14 @@ internal sealed class SequencerNode : INode<SequencerMessage>
     /// <exception cref="FormatException">The records are not those of a sequencer.</exception>
     public SequencerNode(IEnumerable<int> ports, IReadOnlyList<byte[]> records, int window = ServerProgress.MaxInFlight)
     {
-        var saved = SequencerRecord.Read(records);
+        var saved = SequencerStateRecord.Read(records);
         _lastIssuedId = saved.LastIssuedId;
         _lastRespondedId = saved.LastRespondedId;
         _servers = ports.ToDictionary(
             port => (long)port,
             port => new ServerProgress(port, saved.AcknowledgedIdByPort.GetValueOrDefault(port), window)
         );
-        _formerServers = saved
+        _formerServerPositions = saved
             .AcknowledgedIdByPort.Where(server => !_servers.ContainsKey(server.Key))
             .OrderByDescending(server => server.Value)
             .Take(MaxFormerServers)
@@ -79,7 +79,7 @@ internal sealed class SequencerNode : INode<SequencerMessage>
                 break;
             case SequencerMessageKind.ClosedWithoutAck:
                 _servers[from.Number].OnClosedWithoutAck(message.Id, now, effects);
-                SkipIfFailed(_servers[from.Number], now, effects);
+                SkipServerIfFailed(_servers[from.Number], now, effects);
                 break;
             default:
                 throw new ArgumentException($"The sequencer cannot receive {message}.", nameof(message));
@@ -91,7 +91,7 @@ internal sealed class SequencerNode : INode<SequencerMessage>
     public void OnDisconnected(Address peer, Instant now, Effects<SequencerMessage> effects)
     {
         _servers[peer.Number].OnDisconnected(now);
-        SkipIfFailed(_servers[peer.Number], now, effects);
+        SkipServerIfFailed(_servers[peer.Number], now, effects);
         RespondToClients(effects);
     }
 
@@ -100,7 +100,7 @@ internal sealed class SequencerNode : INode<SequencerMessage>
         foreach (var server in _servers.Values)
         {
             server.Tick(now, effects);
-            SkipIfFailed(server, now, effects);
+            SkipServerIfFailed(server, now, effects);
         }
 
         RespondToClients(effects);
@@ -109,7 +109,7 @@ internal sealed class SequencerNode : INode<SequencerMessage>
     private static Instant GetNextDeadline(ServerProgress server) =>
         server.IsLive ? Instant.Min(server.NextTickAt, server.WaitingSince + AcknowledgmentTimeout) : server.NextTickAt;
 
-    private static void SkipIfFailed(ServerProgress server, Instant now, Effects<SequencerMessage> effects)
+    private static void SkipServerIfFailed(ServerProgress server, Instant now, Effects<SequencerMessage> effects)
     {
         var hasTimedOut = server.WaitingSince + AcknowledgmentTimeout <= now;
         if (server.IsLive && (server.IsRecovering || hasTimedOut))
@@ -123,7 +123,7 @@ internal sealed class SequencerNode : INode<SequencerMessage>
     {
         // The counter is durable before the ID leaves this node, so no restart can issue the ID again.
         _lastIssuedId++;
-        Persist(effects);
+        PersistState(effects);
         _pendingRequests.Enqueue((client, _lastIssuedId));
         foreach (var server in _servers.Values)
         {
@@ -139,7 +139,7 @@ internal sealed class SequencerNode : INode<SequencerMessage>
         if (!server.IsLive && HasCaughtUp(server))
         {
             server.IsLive = true;
-            Persist(effects);
+            PersistState(effects);
             effects.Print($"Server {server.Port} has caught up. Clients wait for it again.");
         }
     }
@@ -167,26 +167,26 @@ internal sealed class SequencerNode : INode<SequencerMessage>
         // IDs that were in flight. See ServerProgress for why duplicates are worth avoiding.
         if (_lastRespondedId > previousRespondedId)
         {
-            Persist(effects);
+            PersistState(effects);
         }
     }
 
-    private void Persist(Effects<SequencerMessage> effects)
+    private void PersistState(Effects<SequencerMessage> effects)
     {
-        var acknowledged = new Dictionary<int, long>(_formerServers);
+        var acknowledged = new Dictionary<int, long>(_formerServerPositions);
         foreach (var server in _servers.Values)
         {
             acknowledged[server.Port] = server.LastAcknowledgedId;
         }
 
-        effects.PersistSnapshot(new SequencerRecord(_lastIssuedId, _lastRespondedId, acknowledged).ToBytes());
+        effects.PersistSnapshot(new SequencerStateRecord(_lastIssuedId, _lastRespondedId, acknowledged).ToBytes());
     }
 }
 
 /// <summary>A server. It delivers the IDs 1, 2, 3, ... in this order, even if they arrive in another.</summary>
 /// <remarks>To deliver an ID is to record it durably as the server's position, and then to acknowledge it.</remarks>
 /// <param name="records">The persisted records.</param>
-internal sealed class ServerNode(IReadOnlyList<byte[]> records) : INode<SequencerMessage>
+internal sealed class DeliveryServerNode(IReadOnlyList<byte[]> records) : INode<SequencerMessage>
 {
     public const int MaxHoldBackQueueLength = 1024;
 
@@ -194,7 +194,7 @@ internal sealed class ServerNode(IReadOnlyList<byte[]> records) : INode<Sequence
     private readonly PriorityQueue<(Address Sender, long Id), long> _holdBackQueue = new();
 
     /// <summary>The last ID that was delivered, or 0.</summary>
-    public long LastDeliveredId { get; private set; } = ServerRecord.Read(records).LastDeliveredId;
+    public long LastDeliveredId { get; private set; } = ServerStateRecord.Read(records).LastDeliveredId;
 
     public Instant NextTickAt => Instant.DistantFuture;
 
@@ -207,7 +207,7 @@ internal sealed class ServerNode(IReadOnlyList<byte[]> records) : INode<Sequence
             if (lowest.Id == LastDeliveredId + 1)
             {
                 LastDeliveredId = lowest.Id;
-                effects.PersistSnapshot(new ServerRecord(LastDeliveredId).ToBytes());
+                effects.PersistSnapshot(new ServerStateRecord(LastDeliveredId).ToBytes());
             }
 
             // A duplicate is acknowledged too, because the first acknowledgment may have been lost.
@@ -216,7 +216,7 @@ internal sealed class ServerNode(IReadOnlyList<byte[]> records) : INode<Sequence
 
         if (_holdBackQueue.Count > MaxHoldBackQueueLength)
         {
-            DropHighest(effects);
+            DropHighestHeldBackId(effects);
         }
     }
 
@@ -230,7 +230,7 @@ internal sealed class ServerNode(IReadOnlyList<byte[]> records) : INode<Sequence
     /// A full queue drops its highest ID instead of the newest one. A flood of IDs whose turn never comes therefore
     /// cannot keep out the IDs that are about to be delivered.
     /// </summary>
-    private void DropHighest(Effects<SequencerMessage> effects)
+    private void DropHighestHeldBackId(Effects<SequencerMessage> effects)
     {
         var highest = _holdBackQueue.UnorderedItems.MaxBy(item => item.Priority).Element;
         _holdBackQueue.Remove(highest, out _, out _);

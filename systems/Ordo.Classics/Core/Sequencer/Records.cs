@@ -6,7 +6,7 @@ namespace Ordo.Classics.Core.Sequencer;
 /// <param name="LastIssuedId">The highest ID that was assigned to a request.</param>
 /// <param name="LastRespondedId">The highest ID that was sent to a client.</param>
 /// <param name="AcknowledgedIdByPort">The last ID that each server has acknowledged, by port.</param>
-internal sealed record SequencerRecord(
+internal sealed record SequencerStateRecord(
     long LastIssuedId,
     long LastRespondedId,
     IReadOnlyDictionary<int, long> AcknowledgedIdByPort
@@ -15,12 +15,12 @@ internal sealed record SequencerRecord(
     private const string FormatId = "sequencer/1";
 
     /// <exception cref="FormatException">The records have another format.</exception>
-    public static SequencerRecord Read(IReadOnlyList<byte[]> records)
+    public static SequencerStateRecord Read(IReadOnlyList<byte[]> records)
     {
         Dictionary<int, long> acknowledged = [];
         if (records.Count == 0)
         {
-            return new SequencerRecord(0, 0, acknowledged);
+            return new SequencerStateRecord(0, 0, acknowledged);
         }
 
         var reader = new ByteReader(records[^1]);
@@ -34,7 +34,7 @@ internal sealed record SequencerRecord(
         }
 
         return format == FormatId && reader.IsFullyConsumed
-            ? new SequencerRecord(lastIssuedId, lastRespondedId, acknowledged)
+            ? new SequencerStateRecord(lastIssuedId, lastRespondedId, acknowledged)
             : throw new FormatException($"The records do not have the format {FormatId}.");
     }
 
@@ -56,23 +56,23 @@ internal sealed record SequencerRecord(
 
 /// <summary>The durable state of a server. Each record replaces the one before it.</summary>
 /// <param name="LastDeliveredId">The last ID that the server has delivered.</param>
-internal sealed record ServerRecord(long LastDeliveredId)
+internal sealed record ServerStateRecord(long LastDeliveredId)
 {
     private const string FormatId = "sequencer-server/1";
 
     /// <exception cref="FormatException">The records have another format.</exception>
-    public static ServerRecord Read(IReadOnlyList<byte[]> records)
+    public static ServerStateRecord Read(IReadOnlyList<byte[]> records)
     {
         if (records.Count == 0)
         {
-            return new ServerRecord(0);
+            return new ServerStateRecord(0);
         }
 
         var reader = new ByteReader(records[^1]);
         var format = reader.ReadString();
         var lastDeliveredId = (long)reader.ReadVarUInt64();
         return format == FormatId && reader.IsFullyConsumed
-            ? new ServerRecord(lastDeliveredId)
+            ? new ServerStateRecord(lastDeliveredId)
             : throw new FormatException($"The records do not have the format {FormatId}.");
     }
 

@@ -119,13 +119,13 @@ internal sealed class ServerProgress(int port, long lastAcknowledgedId, int wind
         }
         else if (IsRecovering && id >= LastAcknowledgedId)
         {
-            ResumeAfter(id);
+            ResumeSendingAfter(id);
         }
         else if (_state == State.Rewinding)
         {
             // The server responds, but not to the probe. It has lost IDs that it once acknowledged.
             _unacknowledgedProbeId = LastAcknowledgedId;
-            ResumeAfter(id);
+            ResumeSendingAfter(id);
         }
     }
 
@@ -136,7 +136,7 @@ internal sealed class ServerProgress(int port, long lastAcknowledgedId, int wind
         switch (_state)
         {
             case State.Probing when id == LastAcknowledgedId:
-                Rewind(now, effects);
+                RewindToFirstId(now, effects);
                 break;
             case State.Streaming when id == LastAcknowledgedId + 1 && id <= _lastSentId:
             case State.Rewinding when id == 1:
@@ -164,7 +164,7 @@ internal sealed class ServerProgress(int port, long lastAcknowledgedId, int wind
 
         if (_state == State.Probing || LastAcknowledgedId <= 1)
         {
-            Rewind(now, effects);
+            RewindToFirstId(now, effects);
         }
         else
         {
@@ -173,13 +173,13 @@ internal sealed class ServerProgress(int port, long lastAcknowledgedId, int wind
         }
     }
 
-    private void Rewind(Instant now, Effects<SequencerMessage> effects)
+    private void RewindToFirstId(Instant now, Effects<SequencerMessage> effects)
     {
         TransitionTo(State.Rewinding, now);
         Send(1, effects);
     }
 
-    private void ResumeAfter(long id)
+    private void ResumeSendingAfter(long id)
     {
         LastAcknowledgedId = id;
         _lastSentId = id;

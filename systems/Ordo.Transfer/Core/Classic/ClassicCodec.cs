@@ -16,7 +16,7 @@ internal static class ClassicCodec
     /// <summary>
     /// The largest sequence number or size that is read: above every file, and adding to it never overflows.
     /// </summary>
-    public const long MaxNumber = 1_000_000_000_000_000_000;
+    public const long MaxNumericFieldValue = 1_000_000_000_000_000_000;
 
     /// <summary>
     /// The longest datagram that is no data: a start with the longest name and two of the longest numbers.
@@ -180,6 +180,6 @@ internal static class ClassicCodec
         return !text.ContainsAnyExceptInRange((byte)'0', (byte)'9')
             && Utf8Parser.TryParse(text, out number, out var bytesConsumed)
             && bytesConsumed == text.Length
-            && number <= MaxNumber;
+            && number <= MaxNumericFieldValue;
     }
 }

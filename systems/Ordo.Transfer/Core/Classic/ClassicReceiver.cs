@@ -4,7 +4,7 @@ namespace Ordo.Transfer.Core.Classic;
 
 /// <summary>The receiving half of the classic protocol, for many clients at once.</summary>
 /// <remarks>
-/// There is a session for each address and port. The shell calls <see cref="Receive"/> with each datagram,
+/// There is a session for each address and port. The shell calls <see cref="HandleDatagram"/> with each datagram,
 /// <see cref="Tick"/> at the <see cref="Deadline"/>, and tells what became of each file it was to finish. The last
 /// message of a file, and the start of an empty one, is acknowledged once the file stands under its name; every message
 /// before once the shell has taken its bytes over. No answer is longer than what it answers, but for one byte that the
@@ -30,14 +30,14 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicRe
     public static readonly TimeSpan HalfOpenEvictionAge = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<Peer, ClassicSession> _sessions = [];
-    private readonly Dictionary<long, ClassicSession> _byId = [];
+    private readonly Dictionary<long, ClassicSession> _sessionsById = [];
 
     /// <summary>
     /// When to look at which session: one entry for each that waits for its client, put back when it comes too early.
     /// </summary>
     private readonly SortedSet<(long DueAt, long Id)> _deadlines = [];
 
-    private long _lastId;
+    private long _lastSessionId;
 
     /// <summary>When <see cref="Tick"/> is due: then or somewhat later a session is over.</summary>
     public Instant Deadline => _deadlines.Count > 0 ? new Instant(_deadlines.Min.DueAt) : Instant.DistantFuture;
@@ -50,10 +50,10 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicRe
     /// <summary>
     /// How many of them are looked at when their time has come: those whose file is not just being stored.
     /// </summary>
-    public int ScheduledCount => _deadlines.Count;
+    public int ScheduledDeadlineCount => _deadlines.Count;
 
     /// <summary>Takes a datagram. What is no message, or too long, is ignored.</summary>
-    public void Receive(Instant now, Peer from, ReadOnlySpan<byte> datagram)
+    public void HandleDatagram(Instant now, Peer from, ReadOnlySpan<byte> datagram)
     {
         if (datagram.Length > options.BufferSize)
         {
@@ -71,32 +71,32 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicRe
     }
 
     /// <summary>The file of a session stands under its name.</summary>
-    public void OnStored(Instant now, long id)
+    public void OnFileStored(Instant now, long id)
     {
-        if (!_byId.TryGetValue(id, out var session))
+        if (!_sessionsById.TryGetValue(id, out var session))
         {
             return; // Replaced meanwhile.
         }
 
         session.State = ClassicSessionState.Finished;
-        Schedule(session, now + LingerTime);
+        ScheduleDeadline(session, now + LingerTime);
         if (session.StartMessage.TotalSize == 0)
         {
-            AcknowledgeStart(session);
+            SendStartAck(session);
         }
         else
         {
             session.NextSequence++;
-            Acknowledge(session.Peer, session.NextSequence);
+            SendAck(session.Peer, session.NextSequence);
         }
     }
 
     /// <summary>The disk could not take the file of a session; the shell has dropped what it had of it.</summary>
     public void OnStoreFailed(long id)
     {
-        if (_byId.TryGetValue(id, out var session))
+        if (_sessionsById.TryGetValue(id, out var session))
         {
-            Remove(session);
+            RemoveSession(session);
         }
     }
 
@@ -107,7 +107,7 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicRe
     {
         if (_sessions.TryGetValue(from, out var session) && session.IsHalfOpen)
         {
-            Remove(session);
+            RemoveSession(session);
             effects.DiscardFile(session.Id);
         }
     }
@@ -116,10 +116,10 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicRe
     {
         while (Deadline <= now)
         {
-            var session = _byId[_deadlines.Min.Id];
+            var session = _sessionsById[_deadlines.Min.Id];
             if (session.Deadline > now)
             {
-                Schedule(session, session.Deadline);
+                ScheduleDeadline(session, session.Deadline);
                 continue;
             }
 
@@ -134,7 +134,7 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicRe
                 effects.DiscardFile(session.Id);
             }
 
-            Remove(session);
+            RemoveSession(session);
         }
     }
 
@@ -165,19 +165,19 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicRe
         if (session.IsStartAcknowledged && session.IsHalfOpen)
         {
             ResetIdleDeadline(now, session);
-            AcknowledgeStart(session);
+            SendStartAck(session);
         }
         else if (
             session.State == ClassicSessionState.Receiving
-            && session.StartRepeatedAt != Instant.DistantPast
-            && now - session.StartRepeatedAt >= MinRestartInterval
+            && session.DuplicateStartReceivedAt != Instant.DistantPast
+            && now - session.DuplicateStartReceivedAt >= MinRestartInterval
         )
         {
             ReplaceSession(now, session, session.StartMessage);
         }
-        else if (session.StartRepeatedAt == Instant.DistantPast)
+        else if (session.DuplicateStartReceivedAt == Instant.DistantPast)
         {
-            session.StartRepeatedAt = now;
+            session.DuplicateStartReceivedAt = now;
         }
     }
 
@@ -194,7 +194,7 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicRe
             effects.DiscardFile(existing.Id);
         }
 
-        Remove(existing);
+        RemoveSession(existing);
         if (BeginSession(now, existing.Peer, start) is { } session && existing.State == ClassicSessionState.Finished)
         {
             session.PreviousSessionFinalAck = existing.NextSequence;
@@ -203,7 +203,7 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicRe
 
     private ClassicSession? BeginSession(Instant now, Peer from, ClassicStartMessage start)
     {
-        var session = new ClassicSession(++_lastId, from, start);
+        var session = new ClassicSession(++_lastSessionId, from, start);
         var canUpgrade = start.SupportsFastMode && options.SupportsFastMode;
         var hasCapacity = _sessions.Count + FastSessionCount < options.MaxSessions || TryEvictHalfOpenSession(now);
         if (!hasCapacity && !canUpgrade)
@@ -211,27 +211,27 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicRe
             effects.ReportSessionLimitReached(from);
         }
 
-        if (!hasCapacity || options.RequiresKey || !effects.TryBeginFile(session.Id, from, start))
+        if (!hasCapacity || options.RequiresEncryptionKey || !effects.TryBeginFile(session.Id, from, start))
         {
             if (canUpgrade)
             {
-                AcknowledgeStart(session); // The other protocol has words for what is wrong.
+                SendStartAck(session); // The other protocol has words for what is wrong.
             }
 
             return null;
         }
 
         _sessions.Add(from, session);
-        _byId.Add(session.Id, session);
-        Schedule(session, now + IdleTimeout);
+        _sessionsById.Add(session.Id, session);
+        ScheduleDeadline(session, now + IdleTimeout);
         effects.ReportEvent(ClassicSessionEvent.Started, from, start, 0);
         if (session.IsComplete && !canUpgrade)
         {
-            Finish(session);
+            FinishFile(session);
         }
         else
         {
-            AcknowledgeStart(session);
+            SendStartAck(session);
         }
 
         return session;
@@ -249,7 +249,7 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicRe
             )
             {
                 effects.DiscardFile(session.Id);
-                Remove(session);
+                RemoveSession(session);
                 return true;
             }
         }
@@ -282,35 +282,35 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicRe
 
         ResetIdleDeadline(now, session);
         var isFromPreviousSession = session.IsHalfOpen && sequence + 1 == session.PreviousSessionFinalAck;
-        Acknowledge(from, isFromPreviousSession ? session.PreviousSessionFinalAck : session.NextSequence, maxAckSize);
+        SendAck(from, isFromPreviousSession ? session.PreviousSessionFinalAck : session.NextSequence, maxAckSize);
     }
 
     private void HandleInOrderData(Instant now, ClassicSession session, ReadOnlySpan<byte> bytes)
     {
         ResetIdleDeadline(now, session);
         var accepted = bytes[..(int)Math.Min(bytes.Length, session.StartMessage.TotalSize - session.ReceivedBytes)];
-        if (!accepted.IsEmpty && !effects.TryWrite(session.Id, accepted))
+        if (!accepted.IsEmpty && !effects.TryWriteFileData(session.Id, accepted))
         {
             return;
         }
 
         session.ReceivedBytes += accepted.Length;
-        session.StartRepeatedAt = Instant.DistantPast;
+        session.DuplicateStartReceivedAt = Instant.DistantPast;
         effects.ReportEvent(ClassicSessionEvent.Progress, session.Peer, session.StartMessage, session.ReceivedBytes);
         if (session.IsComplete)
         {
-            Finish(session);
+            FinishFile(session);
             return;
         }
 
         session.NextSequence++;
-        Acknowledge(session.Peer, session.NextSequence);
+        SendAck(session.Peer, session.NextSequence);
     }
 
-    private void Finish(ClassicSession session)
+    private void FinishFile(ClassicSession session)
     {
         session.State = ClassicSessionState.Storing;
-        Unschedule(session); // The disk takes its time, and answers in any case.
+        UnscheduleDeadline(session); // The disk takes its time, and answers in any case.
         effects.FinishFile(session.Id);
     }
 
@@ -322,21 +322,21 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicRe
         }
     }
 
-    private void Schedule(ClassicSession session, Instant deadline)
+    private void ScheduleDeadline(ClassicSession session, Instant deadline)
     {
-        Unschedule(session);
-        (session.Deadline, session.NextCheckAt) = (deadline, deadline);
+        UnscheduleDeadline(session);
+        (session.Deadline, session.NextDeadlineCheckAt) = (deadline, deadline);
         _deadlines.Add((deadline.Microseconds, session.Id));
     }
 
-    private void Unschedule(ClassicSession session) =>
-        _deadlines.Remove((session.NextCheckAt.Microseconds, session.Id));
+    private void UnscheduleDeadline(ClassicSession session) =>
+        _deadlines.Remove((session.NextDeadlineCheckAt.Microseconds, session.Id));
 
-    private void AcknowledgeStart(ClassicSession session)
+    private void SendStartAck(ClassicSession session)
     {
         session.IsStartAcknowledged = true;
         Span<byte> ack = stackalloc byte[ClassicCodec.MaxAckSize];
-        effects.Send(
+        effects.SendDatagram(
             session.Peer,
             ack[
                 ..ClassicCodec.WriteStartAck(
@@ -349,20 +349,20 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicRe
         );
     }
 
-    private void Acknowledge(Peer to, long nextSequence, int maxAckSize = int.MaxValue)
+    private void SendAck(Peer to, long nextSequence, int maxAckSize = int.MaxValue)
     {
         Span<byte> ack = stackalloc byte[ClassicCodec.MaxAckSize];
         var size = ClassicCodec.WriteDataAck(ack, nextSequence);
         if (size <= maxAckSize)
         {
-            effects.Send(to, ack[..size]);
+            effects.SendDatagram(to, ack[..size]);
         }
     }
 
-    private void Remove(ClassicSession session)
+    private void RemoveSession(ClassicSession session)
     {
         _sessions.Remove(session.Peer);
-        _byId.Remove(session.Id);
-        Unschedule(session);
+        _sessionsById.Remove(session.Id);
+        UnscheduleDeadline(session);
     }
 }

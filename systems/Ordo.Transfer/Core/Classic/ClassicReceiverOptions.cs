@@ -21,5 +21,5 @@ internal sealed record ClassicReceiverOptions
     /// <summary>
     /// Whether files are taken only in the fast mode, as this protocol has no keys; marked senders are told to use it.
     /// </summary>
-    public bool RequiresKey { get; init; }
+    public bool RequiresEncryptionKey { get; init; }
 }

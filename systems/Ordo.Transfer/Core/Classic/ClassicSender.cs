@@ -34,7 +34,7 @@ internal enum ClassicSenderAction
 /// The sending half of the classic protocol: one message at a time, each acknowledged before the next.
 /// </summary>
 /// <remarks>
-/// The shell calls <see cref="Begin"/>, then <see cref="Receive"/> with each datagram and <see cref="Tick"/> at the
+/// The shell calls <see cref="SendStartMessage"/>, then <see cref="HandleDatagram"/> with each datagram and <see cref="Tick"/> at the
 /// <see cref="Deadline"/>, and does what each of them returns.
 /// </remarks>
 internal sealed class ClassicSender
@@ -59,8 +59,8 @@ internal sealed class ClassicSender
     private int _headerSize;
     private int _datagramSize;
     private long _sequence;
-    private int _transmissions;
-    private bool _isStarted;
+    private int _transmissionCount;
+    private bool _isStartAcknowledged;
 
     /// <summary>Prepares the sending of a file.</summary>
     /// <param name="server">Who gets it; datagrams of others are ignored.</param>
@@ -85,20 +85,20 @@ internal sealed class ClassicSender
 
     public ReadOnlySpan<byte> PendingDatagram => _datagram.AsSpan(0, _datagramSize);
 
-    public bool IsStarted => _isStarted;
+    public bool IsStartAcknowledged => _isStartAcknowledged;
 
     /// <summary>Where the next bytes of the file belong.</summary>
     public Span<byte> PayloadBuffer => _datagram.AsSpan(_headerSize, _datagramSize - _headerSize);
 
-    public ClassicSenderAction Begin(Instant now) => Transmit(now);
+    public ClassicSenderAction SendStartMessage(Instant now) => TransmitPendingDatagram(now);
 
     /// <summary>The next bytes are in <see cref="PayloadBuffer"/>: sends them.</summary>
-    public ClassicSenderAction OnPayloadFilled(Instant now) => Transmit(now);
+    public ClassicSenderAction OnPayloadFilled(Instant now) => TransmitPendingDatagram(now);
 
     /// <summary>
     /// Takes a datagram; all but the acknowledgement of the outstanding message is ignored, and the wait goes on.
     /// </summary>
-    public ClassicSenderAction Receive(Peer from, ReadOnlySpan<byte> datagram)
+    public ClassicSenderAction HandleDatagram(Peer from, ReadOnlySpan<byte> datagram)
     {
         if (
             from != _server
@@ -110,7 +110,7 @@ internal sealed class ClassicSender
             return ClassicSenderAction.Wait;
         }
 
-        if (_isStarted)
+        if (_isStartAcknowledged)
         {
             AckedBytes += _datagramSize - _headerSize;
             return PrepareNextMessage();
@@ -129,12 +129,14 @@ internal sealed class ClassicSender
             return ClassicSenderAction.Wait;
         }
 
-        return _transmissions < MaxTransmissions ? Transmit(now) : End(ClassicSenderAction.TimedOut);
+        return _transmissionCount < MaxTransmissions
+            ? TransmitPendingDatagram(now)
+            : EndTransfer(ClassicSenderAction.TimedOut);
     }
 
-    private ClassicSenderAction Transmit(Instant now)
+    private ClassicSenderAction TransmitPendingDatagram(Instant now)
     {
-        _transmissions++;
+        _transmissionCount++;
         Deadline = now + AckTimeout;
         return ClassicSenderAction.Send;
     }
@@ -143,10 +145,10 @@ internal sealed class ClassicSender
     {
         if (_supportsFastMode && peerSupportsFastMode)
         {
-            return End(ClassicSenderAction.UpgradeToFastMode);
+            return EndTransfer(ClassicSenderAction.UpgradeToFastMode);
         }
 
-        _isStarted = true;
+        _isStartAcknowledged = true;
         _datagram = new byte[Math.Max(MaxDataHeaderSize, Math.Min(bufferSize, MaxDatagramSize))];
         _maxDatagramSize = (int)Math.Min(bufferSize, MaxDatagramSize);
         return PrepareNextMessage();
@@ -156,18 +158,20 @@ internal sealed class ClassicSender
     {
         if (AckedBytes == _totalSize)
         {
-            return End(ClassicSenderAction.Done);
+            return EndTransfer(ClassicSenderAction.Done);
         }
 
         _sequence++;
-        _transmissions = 0;
+        _transmissionCount = 0;
         _headerSize = ClassicCodec.WriteDataHeader(_datagram, _sequence);
         _datagramSize = (int)Math.Min(_maxDatagramSize, _headerSize + _totalSize - AckedBytes);
         Deadline = Instant.DistantFuture;
-        return _datagramSize > _headerSize ? ClassicSenderAction.ReadFile : End(ClassicSenderAction.BufferTooSmall);
+        return _datagramSize > _headerSize
+            ? ClassicSenderAction.ReadFile
+            : EndTransfer(ClassicSenderAction.BufferTooSmall);
     }
 
-    private ClassicSenderAction End(ClassicSenderAction action)
+    private ClassicSenderAction EndTransfer(ClassicSenderAction action)
     {
         Deadline = Instant.DistantFuture;
         return action;

@@ -25,10 +25,10 @@ internal sealed class ClassicSession(long id, Peer peer, ClassicStartMessage sta
     public Instant Deadline { get; set; }
 
     /// <summary>When it is looked at: at its deadline, or before.</summary>
-    public Instant NextCheckAt { get; set; }
+    public Instant NextDeadlineCheckAt { get; set; }
 
     /// <summary>When its start came again though data had come; never again since the last data.</summary>
-    public Instant StartRepeatedAt { get; set; } = Instant.DistantPast;
+    public Instant DuplicateStartReceivedAt { get; set; } = Instant.DistantPast;
 
     /// <summary>
     /// Acknowledges the last message of the client's file before this one, if that was lost; -1 when there was none.

@@ -6,7 +6,7 @@ namespace Ordo.Transfer.Core.Classic;
 /// </remarks>
 internal interface IClassicReceiverEffects
 {
-    void Send(Peer to, ReadOnlySpan<byte> datagram);
+    void SendDatagram(Peer to, ReadOnlySpan<byte> datagram);
 
     /// <summary>
     /// Takes on a file: its name is one that may be stored, and there is room for it. Nothing is created yet.
@@ -18,10 +18,10 @@ internal interface IClassicReceiverEffects
 
     /// <summary>Takes over the next bytes of a file.</summary>
     /// <returns>False when there is no room for them now; the client sends them again.</returns>
-    bool TryWrite(long sessionId, ReadOnlySpan<byte> bytes);
+    bool TryWriteFileData(long sessionId, ReadOnlySpan<byte> bytes);
 
     /// <summary>
-    /// Names the file, then calls <see cref="ClassicReceiver.OnStored"/> or <see cref="ClassicReceiver.OnStoreFailed"/>.
+    /// Names the file, then calls <see cref="ClassicReceiver.OnFileStored"/> or <see cref="ClassicReceiver.OnStoreFailed"/>.
     /// </summary>
     void FinishFile(long sessionId);
 

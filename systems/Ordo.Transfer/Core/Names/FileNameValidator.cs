@@ -8,10 +8,10 @@ internal static class FileNameValidator
     /// <summary>
     /// The longest name: what file systems take (NAME_MAX), less <c>.</c> and a number for when it is taken.
     /// </summary>
-    public const int MaxBytes = 255 - 5;
+    public const int MaxNameBytes = 255 - 5;
 
     /// <summary>How the names of unfinished files end, which no finished file bears.</summary>
-    public const string PartialSuffix = ".ordo-part";
+    public const string PartialFileSuffix = ".ordo-part";
 
     /// <summary>What separates components, on every system alike.</summary>
     public const string Separators = "/\\";
@@ -38,9 +38,9 @@ internal static class FileNameValidator
             _ when name.ContainsAny(Separators) => "it has several components",
             _ when name.ContainsAnyInRange('\0', '\u001f') || name.ContainsAnyInRange('\u007f', '\u009f') =>
                 "it has control characters",
-            _ when Encoding.UTF8.GetByteCount(name) > MaxBytes => $"it is longer than {MaxBytes} bytes",
-            _ when name.EndsWith(PartialSuffix, StringComparison.OrdinalIgnoreCase) =>
-                $"it ends in {PartialSuffix}, as unfinished files do",
+            _ when Encoding.UTF8.GetByteCount(name) > MaxNameBytes => $"it is longer than {MaxNameBytes} bytes",
+            _ when name.EndsWith(PartialFileSuffix, StringComparison.OrdinalIgnoreCase) =>
+                $"it ends in {PartialFileSuffix}, as unfinished files do",
             _ when HasLoneSurrogate(name) => "it is no UTF-8",
             ['.', ..] when !allowHidden =>
                 "its name begins with a dot, or that of a folder, which only a receiver with --allow-hidden takes",

@@ -9,7 +9,7 @@ internal static class PathValidator
     public const int MaxDepth = 32;
 
     /// <summary>The longest path: with the directory before it, systems take 4096 bytes (PATH_MAX).</summary>
-    public const int MaxChars = 1024;
+    public const int MaxPathLength = 1024;
 
     /// <summary>Cuts a path into its components.</summary>
     /// <param name="text">What the network brought; components are separated by <c>/</c> or <c>\</c>.</param>
@@ -20,9 +20,9 @@ internal static class PathValidator
     {
         components = [];
         error = "";
-        if (text.Length > MaxChars)
+        if (text.Length > MaxPathLength)
         {
-            error = $"it is longer than {MaxChars} characters";
+            error = $"it is longer than {MaxPathLength} characters";
         }
         else if (FileNameValidator.IsAbsolute(text))
         {

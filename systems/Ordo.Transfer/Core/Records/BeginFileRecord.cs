@@ -11,7 +11,10 @@ internal readonly record struct BeginFileRecord(int FileIndex, long StartOffset)
     public static bool TryRead(ReadOnlySpan<byte> body, out BeginFileRecord record)
     {
         var reader = new ByteReader(body);
-        record = new BeginFileRecord(reader.ReadBoundedInt32(FileOffer.MaxFiles), (long)reader.ReadVarUInt64());
+        record = new BeginFileRecord(
+            reader.ReadBoundedInt32(FileOffer.MaxFilesPerSession),
+            (long)reader.ReadVarUInt64()
+        );
         return reader.IsFullyConsumed && record.StartOffset >= 0;
     }
 

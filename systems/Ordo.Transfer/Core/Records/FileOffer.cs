@@ -6,7 +6,7 @@ namespace Ordo.Transfer.Core.Records;
 /// <summary>A file that could be sent.</summary>
 /// <param name="FileIndex">Its place among the files of the session, from 0.</param>
 /// <param name="Path">What it is to be called, components separated by <c>/</c>.</param>
-/// <param name="ModifiedMs">
+/// <param name="ModifiedAtUnixMs">
 /// When it was changed last, in milliseconds since 1970; with path and size it tells files apart.
 /// </param>
 /// <param name="Digest">
@@ -16,7 +16,7 @@ internal sealed record FileOffer(
     int FileIndex,
     string Path,
     long Size,
-    long ModifiedMs,
+    long ModifiedAtUnixMs,
     ReadOnlyMemory<byte> Digest = default
 )
 {
@@ -27,7 +27,7 @@ internal sealed record FileOffer(
     public const int MaxPathBytes = 4096;
 
     /// <summary>Files of one session; each waits with some hundred bytes at both ends.</summary>
-    public const int MaxFiles = 1_000_000;
+    public const int MaxFilesPerSession = 1_000_000;
 
     /// <summary>Smaller files are not resumed: their bytes follow at once, and save a round trip.</summary>
     public const long MinResumableSize = 1 << 20;
@@ -44,7 +44,7 @@ internal sealed record FileOffer(
     {
         var reader = new ByteReader(body);
         var offer = new FileOffer(
-            reader.ReadBoundedInt32(MaxFiles),
+            reader.ReadBoundedInt32(MaxFilesPerSession),
             reader.ReadString(),
             (long)reader.ReadVarUInt64(),
             reader.ReadVarInt64(),
@@ -63,7 +63,7 @@ internal sealed record FileOffer(
         writer.WriteVarUInt64((ulong)FileIndex);
         writer.WriteString(Path);
         writer.WriteVarUInt64((ulong)Size);
-        writer.WriteVarInt64(ModifiedMs);
+        writer.WriteVarInt64(ModifiedAtUnixMs);
         writer.WriteLengthPrefixedBytes(Digest.Span);
     }
 }

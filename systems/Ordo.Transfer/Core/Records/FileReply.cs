@@ -24,7 +24,7 @@ internal enum FileReplyKind : byte
 
 /// <summary>What the receiver says of a file.</summary>
 /// <param name="StartOffset">With <see cref="FileReplyKind.Proceed"/>, the offset to begin at.</param>
-/// <param name="Text">
+/// <param name="NameSuffixOrReason">
 /// What was added to the name (<see cref="FileReplyKind.Stored"/>), such as <c>.1</c>, or why it is refused.
 /// </param>
 /// <param name="Digest">With <see cref="FileReplyKind.Proceed"/>, the SHA-256 of what is there; empty from offset 0.</param>
@@ -32,7 +32,7 @@ internal sealed record FileReply(
     FileReplyKind Kind,
     int FileIndex,
     long StartOffset = 0,
-    string Text = "",
+    string NameSuffixOrReason = "",
     ReadOnlyMemory<byte> Digest = default
 )
 {
@@ -46,7 +46,7 @@ internal sealed record FileReply(
         var reader = new ByteReader(bytes);
         var reply = new FileReply(
             (FileReplyKind)reader.ReadByte(),
-            reader.ReadBoundedInt32(FileOffer.MaxFiles),
+            reader.ReadBoundedInt32(FileOffer.MaxFilesPerSession),
             (long)reader.ReadVarUInt64(),
             reader.ReadString(),
             reader.ReadLengthPrefixedBytes().ToArray()
@@ -64,7 +64,9 @@ internal sealed record FileReply(
         writer.WriteByte((byte)Kind);
         writer.WriteVarUInt64((ulong)FileIndex);
         writer.WriteVarUInt64((ulong)StartOffset);
-        writer.WriteString(Text.Length <= MaxTextLength ? Text : Text[..MaxTextLength]);
+        writer.WriteString(
+            NameSuffixOrReason.Length <= MaxTextLength ? NameSuffixOrReason : NameSuffixOrReason[..MaxTextLength]
+        );
         writer.WriteLengthPrefixedBytes(Digest.Span);
         return writer.ToArray();
     }

@@ -53,10 +53,10 @@ internal sealed class BbrCongestionControl
     private double _pacingGain = HighGain;
     private double _cwndGain = HighGain;
     private long _roundCount;
-    private long _nextRoundDelivered;
+    private long _nextRoundDeliveredBytes;
     private bool _isRoundStart;
     private double _fullBandwidth;
-    private int _fullBandwidthCount;
+    private int _roundsWithoutBandwidthGrowth;
     private int _cycleIndex;
     private Instant _cycleStartedAt;
     private Instant _minRttMeasuredAt;
@@ -64,8 +64,8 @@ internal sealed class BbrCongestionControl
     private Instant _ackEpochStart;
     private long _ackEpochAckedBytes;
     private double _lossRate;
-    private long _cruiseLostBytes;
-    private long _cruiseAckedBytes;
+    private long _cruisePhaseLostBytes;
+    private long _cruisePhaseAckedBytes;
 
     /// <summary>Begins in the phase that looks for the rate of the path.</summary>
     /// <param name="maxDatagramSize">The size of a datagram, in bytes.</param>
@@ -131,10 +131,10 @@ internal sealed class BbrCongestionControl
 
     private void UpdateRound(in RateSample sample)
     {
-        _isRoundStart = sample.PriorDelivered >= _nextRoundDelivered;
+        _isRoundStart = sample.PriorDeliveredBytes >= _nextRoundDeliveredBytes;
         if (_isRoundStart)
         {
-            _nextRoundDelivered = sample.Delivered;
+            _nextRoundDeliveredBytes = sample.DeliveredBytes;
             _roundCount++;
         }
     }
@@ -161,8 +161,8 @@ internal sealed class BbrCongestionControl
     {
         if (_state == BbrState.ProbeBandwidth && _pacingGain <= 1)
         {
-            _cruiseLostBytes += sample.LostBytes;
-            _cruiseAckedBytes += sample.AckedBytes;
+            _cruisePhaseLostBytes += sample.LostBytes;
+            _cruisePhaseAckedBytes += sample.AckedBytes;
         }
     }
 
@@ -176,7 +176,7 @@ internal sealed class BbrCongestionControl
             case BbrState.Drain when bytesInFlight <= ComputeBdp(1):
                 EnterProbeBandwidth(now);
                 break;
-            case BbrState.ProbeBandwidth when IsNextCyclePhase(sample.LostBytes > 0, bytesInFlight, now):
+            case BbrState.ProbeBandwidth when ShouldAdvanceCyclePhase(sample.LostBytes > 0, bytesInFlight, now):
                 StartCyclePhase((_cycleIndex + 1) % PacingGainCycle.Length, now);
                 break;
         }
@@ -191,14 +191,14 @@ internal sealed class BbrCongestionControl
 
         if (_bandwidthFilter.Max >= _fullBandwidth * 1.25)
         {
-            (_fullBandwidth, _fullBandwidthCount) = (_bandwidthFilter.Max, 0);
+            (_fullBandwidth, _roundsWithoutBandwidthGrowth) = (_bandwidthFilter.Max, 0);
             return false;
         }
 
-        return ++_fullBandwidthCount >= FullBandwidthRounds;
+        return ++_roundsWithoutBandwidthGrowth >= FullBandwidthRounds;
     }
 
-    private bool IsNextCyclePhase(bool hasLoss, long bytesInFlight, Instant now)
+    private bool ShouldAdvanceCyclePhase(bool hasLoss, long bytesInFlight, Instant now)
     {
         var isFullLength = now.Microseconds - _cycleStartedAt.Microseconds > MinRttUs;
         return _pacingGain switch
@@ -224,9 +224,12 @@ internal sealed class BbrCongestionControl
         if (_pacingGain > 1)
         {
             _lossRate =
-                (_lossRate + (_cruiseLostBytes / (double)Math.Max(1, _cruiseLostBytes + _cruiseAckedBytes))) / 2;
+                (
+                    _lossRate
+                    + (_cruisePhaseLostBytes / (double)Math.Max(1, _cruisePhaseLostBytes + _cruisePhaseAckedBytes))
+                ) / 2;
             _pacingGain /= 1 - Math.Min(_lossRate, MaxLossCompensation);
-            (_cruiseLostBytes, _cruiseAckedBytes) = (0, 0);
+            (_cruisePhaseLostBytes, _cruisePhaseAckedBytes) = (0, 0);
         }
     }
 
@@ -270,7 +273,7 @@ internal sealed class BbrCongestionControl
         if (_state is BbrState.Startup or BbrState.Drain)
         {
             CongestionWindow =
-                CongestionWindow < target || sample.Delivered < InitialCwndPackets * _maxDatagramSize
+                CongestionWindow < target || sample.DeliveredBytes < InitialCwndPackets * _maxDatagramSize
                     ? CongestionWindow + sample.AckedBytes
                     : CongestionWindow;
         }

@@ -7,7 +7,7 @@ namespace Ordo.Transfer.Core.Stream;
 /// Bytes per microsecond since the newest packet that it acknowledges was sent; 0 when it says nothing.
 /// </param>
 /// <param name="IsAppLimited">Whether the sender had too little to send then, so that the path may carry more.</param>
-/// <param name="PriorDelivered">The bytes that had been delivered when that packet was sent.</param>
+/// <param name="PriorDeliveredBytes">The bytes that had been delivered when that packet was sent.</param>
 /// <param name="AckedBytes">The bytes this acknowledgement adds.</param>
 /// <param name="LostBytes">The bytes found to be lost with it.</param>
 /// <param name="RttUs">
@@ -16,8 +16,8 @@ namespace Ordo.Transfer.Core.Stream;
 internal readonly record struct RateSample(
     double DeliveryRate,
     bool IsAppLimited,
-    long PriorDelivered,
-    long Delivered,
+    long PriorDeliveredBytes,
+    long DeliveredBytes,
     long AckedBytes,
     long LostBytes,
     long RttUs
@@ -30,13 +30,13 @@ internal readonly record struct RateSample(
 /// </remarks>
 internal sealed class DeliveryRateEstimator
 {
-    private long _delivered;
-    private long _appLimitedUntil;
-    private Instant _deliveredAt;
+    private long _deliveredBytes;
+    private long _appLimitedUntilDeliveredBytes;
+    private Instant _lastDeliveryAt;
     private Instant _firstSentAt;
     private SentPacket _newestAckedPacket;
-    private long _ackedBytes;
-    private long _rttUs;
+    private long _sampleAckedBytes;
+    private long _sampleMinRttUs;
 
     /// <summary>Notes a packet as it leaves.</summary>
     /// <param name="bytesInFlight">The bytes on the way before it.</param>
@@ -44,29 +44,38 @@ internal sealed class DeliveryRateEstimator
     {
         if (bytesInFlight == 0)
         {
-            (_firstSentAt, _deliveredAt) = (now, now);
+            (_firstSentAt, _lastDeliveryAt) = (now, now);
         }
 
-        return new SentPacket(offset, size, now, _delivered, _deliveredAt, _firstSentAt, _appLimitedUntil > _delivered);
+        return new SentPacket(
+            offset,
+            size,
+            now,
+            _deliveredBytes,
+            _lastDeliveryAt,
+            _firstSentAt,
+            _appLimitedUntilDeliveredBytes > _deliveredBytes
+        );
     }
 
     /// <summary>
     /// Nothing is there to be sent although more may be on the way: what is measured of these packets says little.
     /// </summary>
-    public void MarkAppLimited(long bytesInFlight) => _appLimitedUntil = Math.Max(_delivered + bytesInFlight, 1);
+    public void MarkAppLimited(long bytesInFlight) =>
+        _appLimitedUntilDeliveredBytes = Math.Max(_deliveredBytes + bytesInFlight, 1);
 
     /// <summary>Adds an acknowledged packet to the sample.</summary>
     public void OnPacketAcked(in SentPacket packet, Instant now)
     {
-        if (_ackedBytes == 0 || packet.SentAt >= _newestAckedPacket.SentAt)
+        if (_sampleAckedBytes == 0 || packet.SentAt >= _newestAckedPacket.SentAt)
         {
             _newestAckedPacket = packet;
         }
 
         var rttUs = Math.Max(1, now.Microseconds - packet.SentAt.Microseconds);
-        _rttUs = _rttUs == 0 ? rttUs : Math.Min(_rttUs, rttUs);
-        _ackedBytes += packet.Size;
-        _delivered += packet.Size;
+        _sampleMinRttUs = _sampleMinRttUs == 0 ? rttUs : Math.Min(_sampleMinRttUs, rttUs);
+        _sampleAckedBytes += packet.Size;
+        _deliveredBytes += packet.Size;
     }
 
     /// <summary>Ends the sample of one acknowledgement.</summary>
@@ -74,38 +83,40 @@ internal sealed class DeliveryRateEstimator
     /// <param name="minRttUs">The shortest round trip so far: a shorter interval says nothing.</param>
     public RateSample GenerateRateSample(long lostBytes, long minRttUs, Instant now)
     {
-        if (_ackedBytes == 0)
+        if (_sampleAckedBytes == 0)
         {
             return new RateSample(
                 0,
                 IsAppLimited: true,
-                PriorDelivered: -1,
-                _delivered,
+                PriorDeliveredBytes: -1,
+                _deliveredBytes,
                 AckedBytes: 0,
                 lostBytes,
                 RttUs: 0
             );
         }
 
-        _deliveredAt = now;
+        _lastDeliveryAt = now;
         _firstSentAt = _newestAckedPacket.SentAt;
         var interval =
             Math.Max(
-                (_newestAckedPacket.SentAt - _newestAckedPacket.FirstSentAt).Ticks,
-                (now - _newestAckedPacket.DeliveredAt).Ticks
+                (_newestAckedPacket.SentAt - _newestAckedPacket.SampleIntervalStartedAt).Ticks,
+                (now - _newestAckedPacket.LastDeliveryAt).Ticks
             ) / TimeSpan.TicksPerMicrosecond;
         var rate =
-            interval > 0 && interval >= minRttUs ? (_delivered - _newestAckedPacket.Delivered) / (double)interval : 0;
+            interval > 0 && interval >= minRttUs
+                ? (_deliveredBytes - _newestAckedPacket.DeliveredBytesAtSend) / (double)interval
+                : 0;
         var sample = new RateSample(
             rate,
             _newestAckedPacket.IsAppLimited,
-            _newestAckedPacket.Delivered,
-            _delivered,
-            _ackedBytes,
+            _newestAckedPacket.DeliveredBytesAtSend,
+            _deliveredBytes,
+            _sampleAckedBytes,
             lostBytes,
-            _rttUs
+            _sampleMinRttUs
         );
-        (_ackedBytes, _rttUs) = (0, 0);
+        (_sampleAckedBytes, _sampleMinRttUs) = (0, 0);
         return sample;
     }
 }

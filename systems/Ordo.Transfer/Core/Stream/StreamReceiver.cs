@@ -12,7 +12,7 @@ namespace Ordo.Transfer.Core.Stream;
 internal sealed class StreamReceiver
 {
     /// <summary>An acknowledgement goes out after this many packets, also when more are coming.</summary>
-    private const int AckElicitingThreshold = 16;
+    private const int MaxPacketsPerAck = 16;
 
     /// <summary>
     /// Gaps of the stream that are remembered: each lost packet makes one, and no more packets are on the way.
@@ -35,14 +35,14 @@ internal sealed class StreamReceiver
 
     private readonly PacketNumberSet _receivedPackets = new();
     private readonly ByteRangeSet _outOfOrderRanges = new();
-    private readonly Queue<byte[]> _replies = new();
+    private readonly Queue<byte[]> _unackedReplies = new();
     private readonly byte[] _ackBitmap = new byte[PacketNumberSet.Capacity / 8];
-    private readonly long _window;
-    private long _largestReceived = -1;
+    private readonly long _receiveWindow;
+    private long _largestReceivedPacketNumber = -1;
     private Instant _largestReceivedAt;
     private long _leastUnacked;
     private long _firstReplyIndex;
-    private long _advertisedMaxData;
+    private long _advertisedFlowControlLimit;
     private int _packetsSinceAck;
     private Instant _ackDueAt = Instant.DistantFuture;
     private Instant _replyRetransmitAt = Instant.DistantFuture;
@@ -50,7 +50,7 @@ internal sealed class StreamReceiver
     /// <summary>Begins a stream at offset 0.</summary>
     /// <param name="window">How many bytes may be there that are not taken yet.</param>
     public StreamReceiver(long window, Instant now) =>
-        (_window, _advertisedMaxData, LastReceivedAt) = (window, window, now);
+        (_receiveWindow, _advertisedFlowControlLimit, LastReceivedAt) = (window, window, now);
 
     /// <summary>The stream is there up to here, without a gap.</summary>
     public long ContiguousOffset { get; private set; }
@@ -64,7 +64,7 @@ internal sealed class StreamReceiver
     public long AckedReplyCount => _firstReplyIndex;
 
     /// <summary>Whether the sender has taken all replies.</summary>
-    public bool AreAllRepliesAcked => _replies.Count == 0;
+    public bool AreAllRepliesAcked => _unackedReplies.Count == 0;
 
     /// <summary>When an acknowledgement is due, if nothing else happens before.</summary>
     public Instant Deadline => Instant.Min(_ackDueAt, _replyRetransmitAt);
@@ -74,13 +74,13 @@ internal sealed class StreamReceiver
     /// How many of its first bytes are there already; their room may belong to others by now.
     /// </param>
     /// <returns>Whether the rest of the piece is to be put at its place.</returns>
-    public bool Receive(long number, in DataFrame frame, int size, Instant now, out int duplicateBytes)
+    public bool HandlePacket(long number, in DataFrame frame, int size, Instant now, out int duplicateBytes)
     {
         duplicateBytes = (int)Math.Clamp(ContiguousOffset - frame.Offset, 0, size);
         if (
             number >= Math.Max(_leastUnacked, frame.LeastUnacked) + PacketNumberSet.UsableCapacity
             || frame.LeastUnacked > number
-            || frame.Offset + size > ConsumedOffset + _window
+            || frame.Offset + size > ConsumedOffset + _receiveWindow
         )
         {
             return false;
@@ -102,7 +102,7 @@ internal sealed class StreamReceiver
     public void MarkConsumed(long end, Instant now)
     {
         ConsumedOffset = end;
-        if (ConsumedOffset + _window - _advertisedMaxData >= _window / 4)
+        if (ConsumedOffset + _receiveWindow - _advertisedFlowControlLimit >= _receiveWindow / 4)
         {
             _ackDueAt = now;
         }
@@ -110,7 +110,7 @@ internal sealed class StreamReceiver
 
     public void EnqueueReply(byte[] reply, Instant now)
     {
-        _replies.Enqueue(reply);
+        _unackedReplies.Enqueue(reply);
         _ackDueAt = now;
     }
 
@@ -124,15 +124,15 @@ internal sealed class StreamReceiver
 
         var replies = EncodePendingReplies();
         var oldest =
-            _largestReceived
+            _largestReceivedPacketNumber
             - (Math.Min(MaxAckBodySize - replies.Length, _ackBitmap.Length) * 8)
             + (2 * PacketNumberSet.BitsPerWord);
         var first =
-            Math.Max(Math.Min(_leastUnacked, _largestReceived + 1), oldest)
+            Math.Max(Math.Min(_leastUnacked, _largestReceivedPacketNumber + 1), oldest)
             / PacketNumberSet.BitsPerWord
             * PacketNumberSet.BitsPerWord;
         var wordCount = 0;
-        for (var number = first; number <= _largestReceived; number += PacketNumberSet.BitsPerWord)
+        for (var number = first; number <= _largestReceivedPacketNumber; number += PacketNumberSet.BitsPerWord)
         {
             BinaryPrimitives.WriteUInt64LittleEndian(
                 _ackBitmap.AsSpan(wordCount++ * sizeof(ulong)),
@@ -140,14 +140,14 @@ internal sealed class StreamReceiver
             );
         }
 
-        _advertisedMaxData = ConsumedOffset + _window;
+        _advertisedFlowControlLimit = ConsumedOffset + _receiveWindow;
         new AckFrame
         {
-            LargestAcked = Math.Max(_largestReceived, 0),
-            AckDelayUs = _largestReceived < 0 ? 0 : now.Microseconds - _largestReceivedAt.Microseconds,
+            LargestAcked = Math.Max(_largestReceivedPacketNumber, 0),
+            AckDelayUs = _largestReceivedPacketNumber < 0 ? 0 : now.Microseconds - _largestReceivedAt.Microseconds,
             ContiguousOffset = ContiguousOffset,
-            MaxData = _advertisedMaxData,
-            BitmapBase = first,
+            FlowControlLimit = _advertisedFlowControlLimit,
+            BitmapFirstPacketNumber = first,
             ReceivedBitmap = _ackBitmap.AsSpan(0, wordCount * sizeof(ulong)),
             FirstReplyIndex = _firstReplyIndex,
             Replies = replies,
@@ -173,10 +173,10 @@ internal sealed class StreamReceiver
         var leastUnacked = Math.Max(_leastUnacked, frame.LeastUnacked);
         _receivedPackets.RemoveRange(_leastUnacked, Math.Min(leastUnacked, _leastUnacked + PacketNumberSet.Capacity));
         _leastUnacked = leastUnacked;
-        var isInOrder = number == _largestReceived + 1;
-        if (number > _largestReceived)
+        var isInOrder = number == _largestReceivedPacketNumber + 1;
+        if (number > _largestReceivedPacketNumber)
         {
-            (_largestReceived, _largestReceivedAt) = (number, now);
+            (_largestReceivedPacketNumber, _largestReceivedAt) = (number, now);
         }
 
         if (number >= _leastUnacked)
@@ -184,20 +184,20 @@ internal sealed class StreamReceiver
             _receivedPackets.Add(number);
         }
 
-        for (; _firstReplyIndex < frame.AckedReplyCount && _replies.Count > 0; _firstReplyIndex++)
+        for (; _firstReplyIndex < frame.AckedReplyCount && _unackedReplies.Count > 0; _firstReplyIndex++)
         {
-            _replies.Dequeue();
+            _unackedReplies.Dequeue();
         }
 
         _packetsSinceAck++;
-        var isDue = frame.AckImmediately || !isInOrder || _packetsSinceAck >= AckElicitingThreshold;
+        var isDue = frame.AckImmediately || !isInOrder || _packetsSinceAck >= MaxPacketsPerAck;
         _ackDueAt = Instant.Min(_ackDueAt, isDue ? now : now + MaxAckDelay);
     }
 
     private ReadOnlySpan<byte> EncodePendingReplies()
     {
         var writer = new ByteWriter();
-        foreach (var reply in _replies)
+        foreach (var reply in _unackedReplies)
         {
             if (writer.Length > 0 && writer.Length + reply.Length > MaxReplyBytes)
             {

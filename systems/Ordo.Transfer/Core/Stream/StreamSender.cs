@@ -9,16 +9,16 @@ namespace Ordo.Transfer.Core.Stream;
 /// </summary>
 /// <param name="Offset">The place of its piece in the stream.</param>
 /// <param name="Size">The bytes of the piece; 0 for a packet without.</param>
-/// <param name="DeliveredAt">When the last of them was acknowledged.</param>
-/// <param name="FirstSentAt">When the newest packet that had been acknowledged by then was sent.</param>
+/// <param name="LastDeliveryAt">When the last of them was acknowledged.</param>
+/// <param name="SampleIntervalStartedAt">When the newest packet that had been acknowledged by then was sent.</param>
 /// <param name="IsAppLimited">Whether the sender had too little to send then.</param>
 internal readonly record struct SentPacket(
     long Offset,
     int Size,
     Instant SentAt,
-    long Delivered,
-    Instant DeliveredAt,
-    Instant FirstSentAt,
+    long DeliveredBytesAtSend,
+    Instant LastDeliveryAt,
+    Instant SampleIntervalStartedAt,
     bool IsAppLimited
 );
 
@@ -67,25 +67,25 @@ internal sealed class StreamSender
     private readonly PacketNumberSet _unackedPackets = new();
     private readonly PacketNumberSet _inFlightPackets = new();
     private readonly Queue<(long Offset, int Size)> _retransmitQueue = new();
-    private readonly DeliveryRateEstimator _deliveryRate = new();
-    private readonly RttEstimator _rtt = new();
-    private readonly BbrCongestionControl _congestion;
+    private readonly DeliveryRateEstimator _deliveryRateEstimator = new();
+    private readonly RttEstimator _rttEstimator = new();
+    private readonly BbrCongestionControl _congestionControl;
     private readonly int _maxPayloadSize;
     private long _nextPacketNumber;
     private long _leastUnacked;
-    private long _firstInFlight;
+    private long _firstInFlightPacketNumber;
     private long _largestAcked = -1;
     private long _bytesInFlight;
     private long _lostBytes;
     private long _sendOffset;
     private long _writeOffset;
-    private long _maxData;
+    private long _flowControlLimit;
     private long _reorderWindowUs;
     private int _pendingProbes;
     private int _ptoCount;
     private bool _isPingPending;
     private Instant _nextSendAt = Instant.DistantPast;
-    private Instant _lossTime = Instant.DistantFuture;
+    private Instant _lossDetectionAt = Instant.DistantFuture;
     private Instant _probeTimeoutAt = Instant.DistantFuture;
     private Instant _pingAt;
 
@@ -94,8 +94,8 @@ internal sealed class StreamSender
     /// <param name="maxData">How far the stream may go at first.</param>
     public StreamSender(int maxPayloadSize, long maxData, SeededRandom random, Instant now)
     {
-        (_maxPayloadSize, _maxData) = (maxPayloadSize, maxData);
-        _congestion = new BbrCongestionControl(maxPayloadSize, random);
+        (_maxPayloadSize, _flowControlLimit) = (maxPayloadSize, maxData);
+        _congestionControl = new BbrCongestionControl(maxPayloadSize, random);
         (_pingAt, LastReceivedAt) = (now + PingInterval, now);
     }
 
@@ -111,12 +111,12 @@ internal sealed class StreamSender
     public long PacketsSent => _nextPacketNumber;
 
     /// <summary>The smoothed round trip, in microseconds.</summary>
-    public long SmoothedRttUs => _rtt.SmoothedRttUs;
+    public long SmoothedRttUs => _rttEstimator.SmoothedRttUs;
 
-    public TimeSpan ProbeTimeout => TimeSpan.FromMicroseconds(_rtt.ProbeTimeoutUs);
+    public TimeSpan ProbeTimeout => TimeSpan.FromMicroseconds(_rttEstimator.ProbeTimeoutUs);
 
     /// <summary>The congestion control, for those who watch.</summary>
-    public BbrCongestionControl CongestionControl => _congestion;
+    public BbrCongestionControl CongestionControl => _congestionControl;
 
     /// <summary>
     /// When <see cref="Tick"/> or <see cref="TryGetNextPacket"/> has something to do, if nothing else happens before.
@@ -125,7 +125,7 @@ internal sealed class StreamSender
     {
         get
         {
-            var timer = Instant.Min(_lossTime, ProbeOrPingDeadline);
+            var timer = Instant.Min(_lossDetectionAt, ProbeOrPingDeadline);
             return HasDataToSend && HasFreePacketNumber && FitsInCongestionWindow(_maxPayloadSize)
                 ? Instant.Min(timer, _nextSendAt)
                 : timer;
@@ -142,7 +142,7 @@ internal sealed class StreamSender
 
     private bool HasFreePacketNumber => _nextPacketNumber - _leastUnacked < PacketNumberSet.UsableCapacity;
 
-    private bool HasDataToSend => _retransmitQueue.Count > 0 || _sendOffset < Math.Min(_writeOffset, _maxData);
+    private bool HasDataToSend => _retransmitQueue.Count > 0 || _sendOffset < Math.Min(_writeOffset, _flowControlLimit);
 
     public void SetWriteOffset(long end) => _writeOffset = end;
 
@@ -160,20 +160,22 @@ internal sealed class StreamSender
 
         LastReceivedAt = now;
         ContiguousOffset = Math.Max(ContiguousOffset, ack.ContiguousOffset);
-        _maxData = Math.Max(_maxData, ack.MaxData);
+        _flowControlLimit = Math.Max(_flowControlLimit, ack.FlowControlLimit);
         var previousLargestAcked = _largestAcked;
         DetectAndRemoveAckedPackets(ack, now);
         if (_largestAcked > previousLargestAcked)
         {
             var packet = _sentPackets[_largestAcked % PacketNumberSet.Capacity];
-            _rtt.AddSample(Math.Max(1, (now.Microseconds - packet.SentAt.Microseconds) - Math.Max(0, ack.AckDelayUs)));
+            _rttEstimator.AddSample(
+                Math.Max(1, (now.Microseconds - packet.SentAt.Microseconds) - Math.Max(0, ack.AckDelayUs))
+            );
         }
 
         DetectLostPackets(now);
-        var sample = _deliveryRate.GenerateRateSample(_lostBytes, _congestion.MinRttUs, now);
+        var sample = _deliveryRateEstimator.GenerateRateSample(_lostBytes, _congestionControl.MinRttUs, now);
         if (sample.AckedBytes > 0)
         {
-            _congestion.OnAck(sample, _bytesInFlight, now);
+            _congestionControl.OnAck(sample, _bytesInFlight, now);
             (_ptoCount, _pendingProbes, _lostBytes) = (0, 0, 0);
             SetProbeTimer(now);
         }
@@ -184,7 +186,7 @@ internal sealed class StreamSender
 
     public void Tick(Instant now)
     {
-        if (now >= _lossTime)
+        if (now >= _lossDetectionAt)
         {
             DetectLostPackets(now);
             AdvanceLeastUnacked();
@@ -225,26 +227,26 @@ internal sealed class StreamSender
         {
             _pendingProbes--;
             RetransmitOldest();
-            return SendPacket(NextRangeToSend(), now, out packet);
+            return RegisterOutgoingPacket(NextRangeToSend(), now, out packet);
         }
 
         if (_isPingPending && !HasDataToSend)
         {
-            return SendPacket((_sendOffset, 0), now, out packet);
+            return RegisterOutgoingPacket((_sendOffset, 0), now, out packet);
         }
 
         if (!HasDataToSend)
         {
-            _deliveryRate.MarkAppLimited(_bytesInFlight);
+            _deliveryRateEstimator.MarkAppLimited(_bytesInFlight);
             return false;
         }
 
         return _nextSendAt <= now
             && FitsInCongestionWindow(_maxPayloadSize)
-            && SendPacket(NextRangeToSend(), now, out packet);
+            && RegisterOutgoingPacket(NextRangeToSend(), now, out packet);
     }
 
-    private bool FitsInCongestionWindow(int size) => _bytesInFlight + size <= _congestion.CongestionWindow;
+    private bool FitsInCongestionWindow(int size) => _bytesInFlight + size <= _congestionControl.CongestionWindow;
 
     /// <summary>What leaves next: first what leaves again. Nothing of the stream when there is none.</summary>
     private (long Offset, int Size) NextRangeToSend()
@@ -260,12 +262,12 @@ internal sealed class StreamSender
             }
         }
 
-        var size = (int)Math.Clamp(Math.Min(_writeOffset, _maxData) - _sendOffset, 0, _maxPayloadSize);
+        var size = (int)Math.Clamp(Math.Min(_writeOffset, _flowControlLimit) - _sendOffset, 0, _maxPayloadSize);
         _sendOffset += size;
         return (_sendOffset - size, size);
     }
 
-    private bool SendPacket((long Offset, int Size) range, Instant now, out OutgoingPacket packet)
+    private bool RegisterOutgoingPacket((long Offset, int Size) range, Instant now, out OutgoingPacket packet)
     {
         _isPingPending = false;
         var number = _nextPacketNumber++;
@@ -274,7 +276,7 @@ internal sealed class StreamSender
             SetProbeTimer(now);
         }
 
-        _sentPackets[number % PacketNumberSet.Capacity] = _deliveryRate.OnPacketSent(
+        _sentPackets[number % PacketNumberSet.Capacity] = _deliveryRateEstimator.OnPacketSent(
             range.Offset,
             range.Size,
             _bytesInFlight,
@@ -297,16 +299,17 @@ internal sealed class StreamSender
 
     private void UpdateNextSendTime(int size, Instant now)
     {
-        if (_congestion.PacingRate > 0)
+        if (_congestionControl.PacingRate > 0)
         {
             _nextSendAt =
                 Instant.Max(_nextSendAt, now + -MaxPacingLag)
-                + TimeSpan.FromMicroseconds(size / _congestion.PacingRate);
+                + TimeSpan.FromMicroseconds(size / _congestionControl.PacingRate);
         }
     }
 
     private void SetProbeTimer(Instant now) =>
-        _probeTimeoutAt = now + Min(TimeSpan.FromMicroseconds(_rtt.ProbeTimeoutUs << _ptoCount), MaxProbeTimeout);
+        _probeTimeoutAt =
+            now + Min(TimeSpan.FromMicroseconds(_rttEstimator.ProbeTimeoutUs << _ptoCount), MaxProbeTimeout);
 
     private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
 
@@ -314,7 +317,7 @@ internal sealed class StreamSender
     {
         for (var i = 0; i < ack.ReceivedBitmap.Length / sizeof(ulong); i++)
         {
-            var first = ack.BitmapBase + (i * PacketNumberSet.BitsPerWord);
+            var first = ack.BitmapFirstPacketNumber + (i * PacketNumberSet.BitsPerWord);
             if (first + PacketNumberSet.BitsPerWord <= _leastUnacked || first >= _nextPacketNumber)
             {
                 continue;
@@ -343,16 +346,16 @@ internal sealed class StreamSender
         else
         {
             // It was late, not lost: what is taken for lost must be later than that from now on.
-            var latenessUs = now.Microseconds - packet.SentAt.Microseconds - _rtt.SmoothedRttUs;
+            var latenessUs = now.Microseconds - packet.SentAt.Microseconds - _rttEstimator.SmoothedRttUs;
             _reorderWindowUs = Math.Clamp(
                 latenessUs + (latenessUs / 4),
                 _reorderWindowUs,
-                Math.Max(_reorderWindowUs, 2 * _rtt.SmoothedRttUs)
+                Math.Max(_reorderWindowUs, 2 * _rttEstimator.SmoothedRttUs)
             );
         }
 
         _largestAcked = Math.Max(_largestAcked, number);
-        _deliveryRate.OnPacketAcked(packet, now);
+        _deliveryRateEstimator.OnPacketAcked(packet, now);
     }
 
     /// <summary>
@@ -360,12 +363,13 @@ internal sealed class StreamSender
     /// </summary>
     private void DetectLostPackets(Instant now)
     {
-        _lossTime = Instant.DistantFuture;
+        _lossDetectionAt = Instant.DistantFuture;
         var lossDelay = TimeSpan.FromMicroseconds(
-            Math.Max(_rtt.SmoothedRttUs, _rtt.LatestRttUs) + Math.Max(_reorderWindowUs, _congestion.MinRttUs / 4)
+            Math.Max(_rttEstimator.SmoothedRttUs, _rttEstimator.LatestRttUs)
+                + Math.Max(_reorderWindowUs, _congestionControl.MinRttUs / 4)
         );
         for (
-            var number = _firstInFlight;
+            var number = _firstInFlightPacketNumber;
             (number = _inFlightPackets.FindFirst(number, _largestAcked)) < _largestAcked;
             number++
         )
@@ -373,14 +377,14 @@ internal sealed class StreamSender
             var packet = _sentPackets[number % PacketNumberSet.Capacity];
             if (packet.SentAt + lossDelay > now)
             {
-                _lossTime = packet.SentAt + lossDelay;
+                _lossDetectionAt = packet.SentAt + lossDelay;
                 break;
             }
 
             OnPacketLost(number);
         }
 
-        _firstInFlight = _inFlightPackets.FindFirst(_firstInFlight, _nextPacketNumber);
+        _firstInFlightPacketNumber = _inFlightPackets.FindFirst(_firstInFlightPacketNumber, _nextPacketNumber);
     }
 
     private void OnPacketLost(long number)
@@ -400,7 +404,7 @@ internal sealed class StreamSender
     /// </summary>
     private void RetransmitOldest()
     {
-        var oldest = _inFlightPackets.FindFirst(_firstInFlight, _nextPacketNumber);
+        var oldest = _inFlightPackets.FindFirst(_firstInFlightPacketNumber, _nextPacketNumber);
         if (_retransmitQueue.Count == 0 && oldest < _nextPacketNumber)
         {
             OnPacketLost(oldest);
@@ -413,7 +417,7 @@ internal sealed class StreamSender
     private void DeclareAllPacketsLost()
     {
         for (
-            var number = _firstInFlight;
+            var number = _firstInFlightPacketNumber;
             (number = _inFlightPackets.FindFirst(number, _nextPacketNumber)) < _nextPacketNumber;
             number++
         )
@@ -422,17 +426,21 @@ internal sealed class StreamSender
         }
 
         _unackedPackets.RemoveRange(_leastUnacked, _nextPacketNumber);
-        (_leastUnacked, _firstInFlight, _lossTime) = (_nextPacketNumber, _nextPacketNumber, Instant.DistantFuture);
+        (_leastUnacked, _firstInFlightPacketNumber, _lossDetectionAt) = (
+            _nextPacketNumber,
+            _nextPacketNumber,
+            Instant.DistantFuture
+        );
     }
 
     private void AdvanceLeastUnacked()
     {
-        _firstInFlight = _inFlightPackets.FindFirst(_firstInFlight, _nextPacketNumber);
+        _firstInFlightPacketNumber = _inFlightPackets.FindFirst(_firstInFlightPacketNumber, _nextPacketNumber);
         var leastUnacked = Math.Min(
-            _firstInFlight,
+            _firstInFlightPacketNumber,
             Math.Max(
                 _unackedPackets.FindFirst(_leastUnacked, _nextPacketNumber),
-                _firstInFlight - MaxTrackedLostPackets
+                _firstInFlightPacketNumber - MaxTrackedLostPackets
             )
         );
         _unackedPackets.RemoveRange(_leastUnacked, leastUnacked);

@@ -18,13 +18,13 @@ internal ref struct AckFrame
     public long ContiguousOffset { get; set; }
 
     /// <summary>The stream may go up to this offset.</summary>
-    public long MaxData { get; set; }
+    public long FlowControlLimit { get; set; }
 
     /// <summary>The packet number of the first bit, a multiple of <see cref="PacketNumberSet.BitsPerWord"/>.</summary>
-    public long BitmapBase { get; set; }
+    public long BitmapFirstPacketNumber { get; set; }
 
     /// <summary>
-    /// One bit for each packet from <see cref="BitmapBase"/>, 1 if it has arrived; whole words of 8 bytes, little-endian.
+    /// One bit for each packet from <see cref="BitmapFirstPacketNumber"/>, 1 if it has arrived; whole words of 8 bytes, little-endian.
     /// </summary>
     public ReadOnlySpan<byte> ReceivedBitmap { get; set; }
 
@@ -49,8 +49,8 @@ internal ref struct AckFrame
             LargestAcked = (long)reader.ReadVarUInt64(),
             AckDelayUs = (long)reader.ReadVarUInt64(),
             ContiguousOffset = (long)reader.ReadVarUInt64(),
-            MaxData = (long)reader.ReadVarUInt64(),
-            BitmapBase = (long)reader.ReadVarUInt64(),
+            FlowControlLimit = (long)reader.ReadVarUInt64(),
+            BitmapFirstPacketNumber = (long)reader.ReadVarUInt64(),
             ReceivedBitmap = reader.ReadBytes(
                 reader.ReadBoundedInt32(PacketNumberSet.Capacity / PacketNumberSet.BitsPerWord) * sizeof(ulong)
             ),
@@ -65,8 +65,8 @@ internal ref struct AckFrame
         writer.WriteVarUInt64((ulong)LargestAcked);
         writer.WriteVarUInt64((ulong)AckDelayUs);
         writer.WriteVarUInt64((ulong)ContiguousOffset);
-        writer.WriteVarUInt64((ulong)MaxData);
-        writer.WriteVarUInt64((ulong)BitmapBase);
+        writer.WriteVarUInt64((ulong)FlowControlLimit);
+        writer.WriteVarUInt64((ulong)BitmapFirstPacketNumber);
         writer.WriteVarUInt64((ulong)(ReceivedBitmap.Length / sizeof(ulong)));
         writer.WriteBytes(ReceivedBitmap);
         writer.WriteVarUInt64((ulong)FirstReplyIndex);
@@ -77,8 +77,8 @@ internal ref struct AckFrame
         LargestAcked >= 0
         && AckDelayUs >= 0
         && ContiguousOffset >= 0
-        && MaxData >= ContiguousOffset
-        && BitmapBase >= 0
-        && BitmapBase % PacketNumberSet.BitsPerWord == 0
+        && FlowControlLimit >= ContiguousOffset
+        && BitmapFirstPacketNumber >= 0
+        && BitmapFirstPacketNumber % PacketNumberSet.BitsPerWord == 0
         && FirstReplyIndex >= 0;
 }

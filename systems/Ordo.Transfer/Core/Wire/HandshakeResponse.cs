@@ -3,9 +3,9 @@ using Ordo.Primitives;
 namespace Ordo.Transfer.Core.Wire;
 
 /// <summary>The receiver gives a session. Before the body stand, never sealed, both nonces.</summary>
-/// <param name="HandshakeSize">The size of the datagram that asked: this size passes.</param>
+/// <param name="AcceptedDatagramSize">The size of the datagram that asked: this size passes.</param>
 /// <param name="ReceiveWindow">How many bytes of the stream may be on the way or wait at the receiver.</param>
-internal readonly record struct HandshakeResponse(int HandshakeSize, long ReceiveWindow)
+internal readonly record struct HandshakeResponse(int AcceptedDatagramSize, long ReceiveWindow)
 {
     /// <summary>Where the body begins.</summary>
     public const int BodyOffset = DatagramHeader.Size + (2 * Nonce.Size);
@@ -14,12 +14,13 @@ internal readonly record struct HandshakeResponse(int HandshakeSize, long Receiv
     {
         var reader = new ByteReader(body);
         response = new HandshakeResponse(reader.ReadBoundedInt32(ushort.MaxValue), (long)reader.ReadVarUInt64());
-        return reader.IsFullyConsumed && response is { HandshakeSize: >= HandshakeRequest.MinSize, ReceiveWindow: > 0 };
+        return reader.IsFullyConsumed
+            && response is { AcceptedDatagramSize: >= HandshakeRequest.MinSize, ReceiveWindow: > 0 };
     }
 
     public void Write(ByteWriter writer)
     {
-        writer.WriteVarUInt64((ulong)HandshakeSize);
+        writer.WriteVarUInt64((ulong)AcceptedDatagramSize);
         writer.WriteVarUInt64((ulong)ReceiveWindow);
     }
 }

@@ -16,7 +16,7 @@ namespace Ordo.Transfer.Receiving.Fast;
 internal sealed class FastReceiver : IDisposable
 {
     /// <summary>A sender that is there asks for news four times a second.</summary>
-    private static readonly TimeSpan SupersededTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan SupersededSessionTimeout = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan LingerTime = TimeSpan.FromSeconds(5);
 
@@ -29,23 +29,23 @@ internal sealed class FastReceiver : IDisposable
     private readonly Inbox _inbox;
     private readonly IReceiverReporter _reporter;
     private readonly FastReceiverOptions _options;
-    private readonly PartialFileLocks _partialLocks = new();
-    private readonly HalfOpenSessions _halfOpen = new();
+    private readonly PartialFileLocks _partialFileLocks = new();
+    private readonly HalfOpenSessions _halfOpenSessions = new();
     private readonly Dictionary<ulong, FastReceiverSession> _sessions = [];
-    private readonly Dictionary<(Peer From, Nonce SenderNonce), FastReceiverSession> _byNonce = [];
+    private readonly Dictionary<(Peer From, Nonce SenderNonce), FastReceiverSession> _sessionsByNonce = [];
     private readonly List<FastReceiverSession> _closingSessions = [];
     private readonly byte[] _decryptBuffer = new byte[UdpPort.MaxDatagramSize];
     private Instant _nextReapAt = Instant.DistantFuture;
-    private long _lastSequenceNumber;
+    private long _lastSessionOrdinal;
 
     public FastReceiver(UdpPort port, Inbox inbox, IReceiverReporter reporter, FastReceiverOptions options) =>
         (_port, _inbox, _reporter, _options, AvailableMemory) = (port, inbox, reporter, options, options.MemoryLimit);
 
     /// <summary>How many sessions there are, greetings included.</summary>
-    public int SessionCount => _sessions.Count + _halfOpen.Count;
+    public int SessionCount => _sessions.Count + _halfOpenSessions.Count;
 
     /// <summary>How many senders are served; those who have only greeted do not count.</summary>
-    public int EstablishedCount => _sessions.Count;
+    public int EstablishedSessionCount => _sessions.Count;
 
     /// <summary>The memory that no session has.</summary>
     public long AvailableMemory { get; private set; }
@@ -55,7 +55,7 @@ internal sealed class FastReceiver : IDisposable
     {
         get
         {
-            var deadline = Instant.Min(_halfOpen.Deadline, _nextReapAt);
+            var deadline = Instant.Min(_halfOpenSessions.Deadline, _nextReapAt);
             foreach (var session in _sessions.Values)
             {
                 deadline = Instant.Min(deadline, Instant.Min(session.Deadline, GetExpiryTime(session)));
@@ -66,7 +66,7 @@ internal sealed class FastReceiver : IDisposable
     }
 
     /// <returns>Whether it goes on with this peer, whose classic session is then forgotten.</returns>
-    public bool Receive(Instant now, Peer from, ReadOnlySpan<byte> datagram)
+    public bool HandleDatagram(Instant now, Peer from, ReadOnlySpan<byte> datagram)
     {
         if (!DatagramHeader.TryRead(datagram, out var header))
         {
@@ -83,7 +83,7 @@ internal sealed class FastReceiver : IDisposable
             case DatagramKind.Close
                 when _sessions.TryGetValue(header.SessionId, out var closing)
                     && closing.Parameters.Peer == from
-                    && closing.IsValidClose(datagram, header, _decryptBuffer):
+                    && closing.IsValidCloseDatagram(datagram, header, _decryptBuffer):
                 CloseSession(closing, timedOut: false);
                 return false;
             default:
@@ -93,12 +93,12 @@ internal sealed class FastReceiver : IDisposable
 
     public void Tick(Instant now)
     {
-        _halfOpen.RemoveExpired(now);
+        _halfOpenSessions.RemoveExpired(now);
         List<FastReceiverSession>? ended = null;
         foreach (var session in _sessions.Values)
         {
             session.Step(now);
-            if (now >= GetExpiryTime(session) || IsSuperseded(session, now))
+            if (now >= GetExpiryTime(session) || IsSessionSuperseded(session, now))
             {
                 (ended ??= []).Add(session);
             }
@@ -135,9 +135,9 @@ internal sealed class FastReceiver : IDisposable
             return false;
         }
 
-        var parameters = _byNonce.TryGetValue((from, handshake.Nonce), out var session)
+        var parameters = _sessionsByNonce.TryGetValue((from, handshake.Nonce), out var session)
             ? session.Parameters
-            : _halfOpen.Find(from, handshake.Nonce);
+            : _halfOpenSessions.Find(from, handshake.Nonce);
         if (parameters is null)
         {
             if (ValidateHandshake(datagram, header, handshake) is { } rejection)
@@ -150,7 +150,7 @@ internal sealed class FastReceiver : IDisposable
             }
 
             parameters = CreateSessionParameters(now, from, handshake.Nonce);
-            _halfOpen.Add(parameters);
+            _halfOpenSessions.Add(parameters);
         }
 
         parameters.SendAccept(_port, datagram.Length);
@@ -163,12 +163,12 @@ internal sealed class FastReceiver : IDisposable
         HandshakeRequest handshake
     )
     {
-        if (handshake.IsEncrypted != (_options.Key is not null))
+        if (handshake.IsEncrypted != (_options.EncryptionKey is not null))
         {
             return handshake.IsEncrypted ? RejectionReason.KeyMismatch : RejectionReason.KeyRequired;
         }
 
-        using var cipher = DatagramCipher.ForHandshake(_options.Key, handshake.Nonce);
+        using var cipher = DatagramCipher.ForHandshake(_options.EncryptionKey, handshake.Nonce);
         if (
             !cipher.TryDecrypt(datagram, HandshakeRequest.BodyOffset, header.PacketNumber, _decryptBuffer, out var body)
         )
@@ -181,7 +181,9 @@ internal sealed class FastReceiver : IDisposable
             return RejectionReason.VersionMismatch;
         }
 
-        return IsFull || ComputeNextWindowSize() < FastReceiverOptions.MinBufferSize ? RejectionReason.Busy : null;
+        return IsSessionLimitReached || ComputeNextWindowSize() < FastReceiverOptions.MinBufferSize
+            ? RejectionReason.Busy
+            : null;
     }
 
     private FastSessionParameters CreateSessionParameters(Instant now, Peer from, Nonce senderNonce)
@@ -191,12 +193,12 @@ internal sealed class FastReceiver : IDisposable
         return new FastSessionParameters
         {
             Id = BitConverter.ToUInt64(random[Nonce.Size..]),
-            SequenceNumber = ++_lastSequenceNumber,
+            SessionOrdinal = ++_lastSessionOrdinal,
             CreatedAt = now,
             Peer = from,
             SenderNonce = senderNonce,
             ReceiverNonce = Nonce.Read(random),
-            Key = _options.Key,
+            EncryptionKey = _options.EncryptionKey,
             ReceiveWindow = ComputeNextWindowSize(),
         };
     }
@@ -205,17 +207,17 @@ internal sealed class FastReceiver : IDisposable
     {
         if (_sessions.TryGetValue(header.SessionId, out var session) && session.Parameters.Peer == from)
         {
-            session.Receive(datagram, header, _decryptBuffer, now);
+            session.HandleDatagram(datagram, header, _decryptBuffer, now);
         }
         else if (
-            _halfOpen.Find(header.SessionId) is { } parameters
+            _halfOpenSessions.Find(header.SessionId) is { } parameters
             && parameters.Peer == from
             && HasCapacityFor(parameters)
         )
         {
-            if (IsAuthentic(parameters, datagram, header))
+            if (IsAuthenticDatagram(parameters, datagram, header))
             {
-                EstablishSession(parameters, now).Receive(datagram, header, _decryptBuffer, now);
+                EstablishSession(parameters, now).HandleDatagram(datagram, header, _decryptBuffer, now);
             }
         }
         else if (datagram.Length > DatagramHeader.Size)
@@ -228,29 +230,37 @@ internal sealed class FastReceiver : IDisposable
     /// Whether a session may begin in earnest: many may have been greeted before the first of them took its memory.
     /// </summary>
     private bool HasCapacityFor(FastSessionParameters parameters) =>
-        !IsFull && parameters.ReceiveWindow <= AvailableMemory;
+        !IsSessionLimitReached && parameters.ReceiveWindow <= AvailableMemory;
 
     /// <summary>
     /// Whether a datagram is of one who has heard the answer to his greeting: he knows its number, and the key if any.
     /// </summary>
-    private bool IsAuthentic(FastSessionParameters parameters, ReadOnlySpan<byte> datagram, DatagramHeader header)
+    private bool IsAuthenticDatagram(
+        FastSessionParameters parameters,
+        ReadOnlySpan<byte> datagram,
+        DatagramHeader header
+    )
     {
-        using var cipher = DatagramCipher.ForSender(parameters.Key, parameters.SenderNonce, parameters.ReceiverNonce);
+        using var cipher = DatagramCipher.ForSender(
+            parameters.EncryptionKey,
+            parameters.SenderNonce,
+            parameters.ReceiverNonce
+        );
         return cipher.TryDecrypt(datagram, DatagramHeader.Size, header.PacketNumber, _decryptBuffer, out _);
     }
 
     private FastReceiverSession EstablishSession(FastSessionParameters parameters, Instant now)
     {
-        _halfOpen.Remove(parameters);
-        var session = new FastReceiverSession(_port, _inbox, _partialLocks, _reporter, parameters, now);
+        _halfOpenSessions.Remove(parameters);
+        var session = new FastReceiverSession(_port, _inbox, _partialFileLocks, _reporter, parameters, now);
         _sessions.Add(parameters.Id, session);
-        _byNonce.Add((parameters.Peer, parameters.SenderNonce), session);
+        _sessionsByNonce.Add((parameters.Peer, parameters.SenderNonce), session);
         AvailableMemory -= parameters.ReceiveWindow;
         return session;
     }
 
     /// <summary>Classic sessions do not count: anybody can begin those in another's name.</summary>
-    private bool IsFull => EstablishedCount >= _options.MaxSessions;
+    private bool IsSessionLimitReached => EstablishedSessionCount >= _options.MaxSessions;
 
     private int ComputeNextWindowSize() => FastReceiverOptions.ComputeWindowSize(AvailableMemory);
 
@@ -262,12 +272,12 @@ internal sealed class FastReceiver : IDisposable
     /// <summary>
     /// Whether a silent sender was started anew, as a later session from its address shows; if not, it greets again.
     /// </summary>
-    private bool IsSuperseded(FastReceiverSession session, Instant now) =>
-        now - session.LastReceivedAt > SupersededTimeout
+    private bool IsSessionSuperseded(FastReceiverSession session, Instant now) =>
+        now - session.LastReceivedAt > SupersededSessionTimeout
         && _sessions.Values.Any(other =>
             other.Parameters.Peer.Address == session.Parameters.Peer.Address
             && other.LastReceivedAt > session.LastReceivedAt
-            && other.Parameters.SequenceNumber > session.Parameters.SequenceNumber
+            && other.Parameters.SessionOrdinal > session.Parameters.SessionOrdinal
         );
 
     private void CloseSession(FastReceiverSession session, bool timedOut)
@@ -281,7 +291,7 @@ internal sealed class FastReceiver : IDisposable
 
         session.Close();
         _sessions.Remove(session.Parameters.Id);
-        _byNonce.Remove((session.Parameters.Peer, session.Parameters.SenderNonce));
+        _sessionsByNonce.Remove((session.Parameters.Peer, session.Parameters.SenderNonce));
         _closingSessions.Add(session);
         _nextReapAt = Instant.DistantPast;
     }

@@ -14,7 +14,7 @@ internal sealed record FastReceiverOptions
     public const int MaxBufferSize = 16 << 20;
 
     /// <summary>The key that both sides have; null when there is none.</summary>
-    public TransferKey? Key { get; init; }
+    public TransferKey? EncryptionKey { get; init; }
 
     /// <summary>How many sessions there may be at once, with those of the classic protocol.</summary>
     public int MaxSessions { get; init; } = 64;

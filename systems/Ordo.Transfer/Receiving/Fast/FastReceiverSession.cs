@@ -24,18 +24,18 @@ internal sealed class FastReceiverSession : IDisposable
     private const int MaxUnackedReplies = 1024;
 
     private readonly UdpPort _port;
-    private readonly PartialFileLocks _partialLocks;
+    private readonly PartialFileLocks _partialFileLocks;
     private readonly DatagramCipher _senderCipher;
     private readonly DatagramCipher _receiverCipher;
     private readonly StreamReceiver _streamReceiver;
     private readonly ConcurrentQueue<FileReply> _replies = new();
     private readonly SemaphoreSlim _replySlots = new(MaxUnackedReplies);
-    private readonly ByteWriter _payload = new();
+    private readonly ByteWriter _ackPayload = new();
     private readonly StreamRingBuffer _buffer;
-    private readonly IncomingFileWorker _files;
+    private readonly IncomingFileWorker _fileWorker;
     private readonly Thread _writerThread;
     private volatile bool _isClosed;
-    private long _lastWakeOffset;
+    private long _consumedOffsetAtLastWake;
     private long _ackedReplyCount;
 
     /// <summary>Begins a session, with its thread.</summary>
@@ -48,16 +48,24 @@ internal sealed class FastReceiverSession : IDisposable
         Instant now
     )
     {
-        (_port, _partialLocks, Parameters) = (port, partialLocks, parameters);
-        _senderCipher = DatagramCipher.ForSender(parameters.Key, parameters.SenderNonce, parameters.ReceiverNonce);
-        _receiverCipher = DatagramCipher.ForReceiver(parameters.Key, parameters.SenderNonce, parameters.ReceiverNonce);
+        (_port, _partialFileLocks, Parameters) = (port, partialLocks, parameters);
+        _senderCipher = DatagramCipher.ForSender(
+            parameters.EncryptionKey,
+            parameters.SenderNonce,
+            parameters.ReceiverNonce
+        );
+        _receiverCipher = DatagramCipher.ForReceiver(
+            parameters.EncryptionKey,
+            parameters.SenderNonce,
+            parameters.ReceiverNonce
+        );
         _streamReceiver = new StreamReceiver(parameters.ReceiveWindow, now);
         _buffer = new StreamRingBuffer(parameters.ReceiveWindow);
-        _files = new IncomingFileWorker(parameters.Peer, _buffer, inbox, partialLocks, reporter, EnqueueReply)
+        _fileWorker = new IncomingFileWorker(parameters.Peer, _buffer, inbox, partialLocks, reporter, EnqueueReply)
         {
-            OnConsumed = OnStreamConsumed,
+            OnStreamConsumed = OnStreamConsumed,
         };
-        _writerThread = new Thread(_files.Run) { Name = "incoming files", IsBackground = true };
+        _writerThread = new Thread(_fileWorker.Run) { Name = "incoming files", IsBackground = true };
         _writerThread.Start();
     }
 
@@ -68,14 +76,14 @@ internal sealed class FastReceiverSession : IDisposable
 
     /// <summary>Whether all is done and the sender knows it, or the session makes no sense any more.</summary>
     public bool CanClose =>
-        _files.IsFaulted || (HasReachedEnd && _replies.IsEmpty && _streamReceiver.AreAllRepliesAcked);
+        _fileWorker.IsFaulted || (HasReachedEnd && _replies.IsEmpty && _streamReceiver.AreAllRepliesAcked);
 
     public Instant Deadline => _streamReceiver.Deadline;
 
     /// <summary>Whether everything is done on this side.</summary>
     public bool HasReachedEnd { get; private set; }
 
-    public void Receive(ReadOnlySpan<byte> datagram, DatagramHeader header, Span<byte> buffer, Instant now)
+    public void HandleDatagram(ReadOnlySpan<byte> datagram, DatagramHeader header, Span<byte> buffer, Instant now)
     {
         if (
             header.PacketNumber > MaxPacketNumber
@@ -86,14 +94,14 @@ internal sealed class FastReceiverSession : IDisposable
             return;
         }
 
-        if (_streamReceiver.Receive((long)header.PacketNumber, frame, data.Length, now, out var duplicateBytes))
+        if (_streamReceiver.HandlePacket((long)header.PacketNumber, frame, data.Length, now, out var duplicateBytes))
         {
             _buffer.CopyFrom(frame.Offset + duplicateBytes, data[duplicateBytes..]);
         }
     }
 
     /// <summary>Whether a datagram is the sender's farewell.</summary>
-    public bool IsValidClose(ReadOnlySpan<byte> datagram, DatagramHeader header, Span<byte> buffer) =>
+    public bool IsValidCloseDatagram(ReadOnlySpan<byte> datagram, DatagramHeader header, Span<byte> buffer) =>
         _senderCipher.TryDecrypt(datagram, DatagramHeader.Size, header.PacketNumber, buffer, out var body)
         && body.IsEmpty;
 
@@ -118,8 +126,8 @@ internal sealed class FastReceiverSession : IDisposable
             _streamReceiver.EnqueueReply(reply.ToBytes(), now);
         }
 
-        _payload.Clear();
-        if (_streamReceiver.TryWriteAck(now, _payload))
+        _ackPayload.Clear();
+        if (_streamReceiver.TryWriteAck(now, _ackPayload))
         {
             SendAck();
         }
@@ -135,7 +143,7 @@ internal sealed class FastReceiverSession : IDisposable
         {
             _isClosed = true;
             _buffer.Close();
-            _partialLocks.WakeAll();
+            _partialFileLocks.WakeAll();
 
             // Whatever the thread of the files still replies, it does not wait for.
             _replySlots.Release(MaxUnackedReplies);
@@ -157,7 +165,7 @@ internal sealed class FastReceiverSession : IDisposable
     {
         _replySlots.Wait();
         _replies.Enqueue(reply);
-        Wake();
+        WakeEventLoop();
     }
 
     /// <summary>
@@ -165,19 +173,19 @@ internal sealed class FastReceiverSession : IDisposable
     /// </summary>
     private void OnStreamConsumed(long consumedOffset)
     {
-        if (consumedOffset - _lastWakeOffset >= Parameters.ReceiveWindow / 4)
+        if (consumedOffset - _consumedOffsetAtLastWake >= Parameters.ReceiveWindow / 4)
         {
-            _lastWakeOffset = consumedOffset;
-            Wake();
+            _consumedOffsetAtLastWake = consumedOffset;
+            WakeEventLoop();
         }
     }
 
     /// <summary>Of a session that is closed nobody waits for news, and the port may be gone.</summary>
-    private void Wake()
+    private void WakeEventLoop()
     {
         if (!_isClosed)
         {
-            _port.Wake();
+            _port.InterruptWait();
         }
     }
 
@@ -185,11 +193,11 @@ internal sealed class FastReceiverSession : IDisposable
     {
         var number = Parameters.NextPacketNumber();
         var datagram = _port.GetSendBuffer(
-            DatagramHeader.Size + _payload.Length + _receiverCipher.Overhead,
+            DatagramHeader.Size + _ackPayload.Length + _receiverCipher.OverheadBytes,
             Parameters.Peer
         );
         new DatagramHeader(DatagramKind.Ack, Parameters.Id, number).Write(datagram);
-        _payload.WrittenSpan.CopyTo(datagram[DatagramHeader.Size..]);
+        _ackPayload.WrittenSpan.CopyTo(datagram[DatagramHeader.Size..]);
         _receiverCipher.Encrypt(datagram, DatagramHeader.Size, number);
         DatagramHeader.WriteCrc(datagram);
     }

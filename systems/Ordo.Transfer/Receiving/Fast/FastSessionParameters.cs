@@ -17,7 +17,7 @@ internal sealed class FastSessionParameters
     public required ulong Id { get; init; }
 
     /// <summary>The how manieth of the port it is.</summary>
-    public required long SequenceNumber { get; init; }
+    public required long SessionOrdinal { get; init; }
 
     public required Instant CreatedAt { get; init; }
 
@@ -29,7 +29,7 @@ internal sealed class FastSessionParameters
     public required Nonce ReceiverNonce { get; init; }
 
     /// <summary>The key of both; null when there is none.</summary>
-    public TransferKey? Key { get; init; }
+    public TransferKey? EncryptionKey { get; init; }
 
     /// <summary>How many bytes of the stream it holds.</summary>
     public required int ReceiveWindow { get; init; }
@@ -44,9 +44,9 @@ internal sealed class FastSessionParameters
     {
         var body = new ByteWriter(capacity: 16);
         new HandshakeResponse(handshakeSize, ReceiveWindow).Write(body);
-        using var cipher = DatagramCipher.ForReceiver(Key, SenderNonce, ReceiverNonce);
+        using var cipher = DatagramCipher.ForReceiver(EncryptionKey, SenderNonce, ReceiverNonce);
         var number = NextPacketNumber();
-        var datagram = port.GetSendBuffer(HandshakeResponse.BodyOffset + body.Length + cipher.Overhead, Peer);
+        var datagram = port.GetSendBuffer(HandshakeResponse.BodyOffset + body.Length + cipher.OverheadBytes, Peer);
         new DatagramHeader(DatagramKind.Accept, Id, number).Write(datagram);
         ReceiverNonce.Write(datagram[DatagramHeader.Size..]);
         SenderNonce.Write(datagram[(DatagramHeader.Size + Nonce.Size)..]);

@@ -16,12 +16,12 @@ internal sealed class IncomingFile : IDisposable
     private const int ChunkSize = 256 * 1024;
 
     private readonly Inbox _inbox;
-    private readonly PartialFileLocks _partialLocks;
+    private readonly PartialFileLocks _partialFileLocks;
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private readonly string[] _pathComponents;
-    private readonly string _identity;
+    private readonly string _identityHash;
     private readonly Func<bool> _isCanceled;
-    private PartialFile? _partial;
+    private PartialFile? _partialFile;
     private bool _holdsLock;
     private bool _isTemporary;
     private long _position;
@@ -35,14 +35,14 @@ internal sealed class IncomingFile : IDisposable
         Func<bool> isCanceled
     )
     {
-        (_inbox, _partialLocks, Offer, _pathComponents, _isCanceled) = (
+        (_inbox, _partialFileLocks, Offer, _pathComponents, _isCanceled) = (
             inbox,
             partialLocks,
             offer,
             components,
             isCanceled
         );
-        _identity = ComputeIdentityHash(new FileIdentity(offer.Path, offer.Size, offer.ModifiedMs));
+        _identityHash = ComputeIdentityHash(new FileIdentity(offer.Path, offer.Size, offer.ModifiedAtUnixMs));
     }
 
     public FileOffer Offer { get; }
@@ -64,7 +64,7 @@ internal sealed class IncomingFile : IDisposable
         out string peerError
     )
     {
-        if (!PathValidator.TrySplit(offer.Path, out var components, out error, inbox.AllowHidden))
+        if (!PathValidator.TrySplit(offer.Path, out var components, out error, inbox.AllowHiddenFiles))
         {
             peerError = error;
             return null;
@@ -92,7 +92,10 @@ internal sealed class IncomingFile : IDisposable
             SHA256
                 .HashData(
                     Encoding.UTF8.GetBytes(
-                        string.Create(CultureInfo.InvariantCulture, $"{file.Path}\n{file.Size}\n{file.ModifiedMs}")
+                        string.Create(
+                            CultureInfo.InvariantCulture,
+                            $"{file.Path}\n{file.Size}\n{file.ModifiedAtUnixMs}"
+                        )
                     )
                 )
                 .AsSpan(0, 8)
@@ -101,15 +104,17 @@ internal sealed class IncomingFile : IDisposable
     /// <summary>Looks for what an earlier session left of this file.</summary>
     /// <returns>The SHA-256 of that; empty when there is nothing, or another has it.</returns>
     /// <exception cref="IOException">It cannot be read.</exception>
-    public byte[] Resume()
+    public byte[] LoadPartialFile()
     {
         if (!Offer.IsResumable || !File.Exists(PartialPath))
         {
             return [];
         }
 
-        _partial = TryAcquirePartialFile();
-        ResumeOffset = _partial is null ? 0 : HashExistingPrefix(_partial, Math.Min(_partial.Length, Offer.Size));
+        _partialFile = TryAcquirePartialFile();
+        ResumeOffset = _partialFile is null
+            ? 0
+            : HashExistingPrefix(_partialFile, Math.Min(_partialFile.Length, Offer.Size));
         return ResumeOffset == 0 ? [] : _hash.GetCurrentHash();
     }
 
@@ -118,7 +123,7 @@ internal sealed class IncomingFile : IDisposable
     /// </summary>
     /// <param name="startOffset">The offset of the first one: 0, or what is there.</param>
     /// <exception cref="IOException">The file, or a folder of it, cannot be created.</exception>
-    public void Begin(long startOffset)
+    public void BeginWriting(long startOffset)
     {
         if (startOffset == 0)
         {
@@ -126,8 +131,8 @@ internal sealed class IncomingFile : IDisposable
         }
 
         _inbox.CreateParentDirectories(_pathComponents);
-        _partial ??= (Offer.IsResumable ? TryAcquirePartialFile() : null) ?? CreateTemporary();
-        _partial.SetLength(startOffset);
+        _partialFile ??= (Offer.IsResumable ? TryAcquirePartialFile() : null) ?? CreateTemporary();
+        _partialFile.SetLength(startOffset);
         SetPosition(startOffset);
     }
 
@@ -136,12 +141,12 @@ internal sealed class IncomingFile : IDisposable
     /// <exception cref="IOException">The disk is full, or broken.</exception>
     public bool Write(ReadOnlySpan<byte> bytes)
     {
-        if (_partial is null || bytes.Length > Offer.Size - _position)
+        if (_partialFile is null || bytes.Length > Offer.Size - _position)
         {
             return false;
         }
 
-        _partial.Write(_position, bytes);
+        _partialFile.Write(_position, bytes);
         _hash.AppendData(bytes);
         SetPosition(_position + bytes.Length);
         return true;
@@ -151,28 +156,28 @@ internal sealed class IncomingFile : IDisposable
     /// <param name="digest">The SHA-256 of what the sender has.</param>
     /// <returns>The name; null when the file is damaged.</returns>
     /// <exception cref="IOException">It cannot be renamed.</exception>
-    public string? Finish(ReadOnlySpan<byte> digest)
+    public string? VerifyAndPublish(ReadOnlySpan<byte> digest)
     {
-        if (_partial is null)
+        if (_partialFile is null)
         {
             return null;
         }
 
         if (_position != Offer.Size || !digest.SequenceEqual(_hash.GetHashAndReset()))
         {
-            DeletePartialFile(_partial);
+            DeletePartialFile(_partialFile);
             return null;
         }
 
-        return _inbox.Publish(_partial, _pathComponents);
+        return _inbox.PublishFile(_partialFile, _pathComponents);
     }
 
     /// <summary>Removes what is there of the file, and closes it.</summary>
     public void Discard()
     {
-        if (_partial is not null)
+        if (_partialFile is not null)
         {
-            DeletePartialFile(_partial);
+            DeletePartialFile(_partialFile);
         }
 
         Dispose();
@@ -182,27 +187,27 @@ internal sealed class IncomingFile : IDisposable
     public void Dispose()
     {
         _hash.Dispose();
-        if (_partial is not null)
+        if (_partialFile is not null)
         {
             if (_isTemporary)
             {
-                DeletePartialFile(_partial);
+                DeletePartialFile(_partialFile);
             }
 
-            _partial.Dispose();
+            _partialFile.Dispose();
         }
 
         if (_holdsLock)
         {
-            _partialLocks.Release(PartialPath);
+            _partialFileLocks.Release(PartialPath);
             _holdsLock = false;
         }
 
-        _inbox.Release(_reservedBytes);
+        _inbox.ReleaseDiskSpace(_reservedBytes);
         _reservedBytes = 0;
     }
 
-    private string PartialPath => _inbox.GetPartialPath(_pathComponents[^1], _identity);
+    private string PartialPath => _inbox.GetPartialPath(_pathComponents[^1], _identityHash);
 
     /// <summary>What cannot be removed is left behind, and goes with the other leftovers.</summary>
     private static void DeletePartialFile(PartialFile partial)
@@ -257,13 +262,16 @@ internal sealed class IncomingFile : IDisposable
     /// </returns>
     private PartialFile? TryAcquirePartialFile()
     {
-        _holdsLock = _holdsLock || _partialLocks.TryAcquire(PartialPath, _isCanceled);
-        return _holdsLock ? _inbox.TryResumePartial(_pathComponents[^1], _identity) : null;
+        _holdsLock = _holdsLock || _partialFileLocks.TryAcquire(PartialPath, _isCanceled);
+        return _holdsLock ? _inbox.TryOpenOrCreatePartialFile(_pathComponents[^1], _identityHash) : null;
     }
 
     private PartialFile CreateTemporary()
     {
         _isTemporary = true;
-        return _inbox.CreatePartial(_pathComponents[^1], Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8)));
+        return _inbox.CreatePartialFile(
+            _pathComponents[^1],
+            Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8))
+        );
     }
 }

@@ -23,15 +23,15 @@ internal sealed class IncomingFileWorker
     private readonly Peer _peer;
     private readonly StreamRingBuffer _buffer;
     private readonly Inbox _inbox;
-    private readonly PartialFileLocks _partialLocks;
+    private readonly PartialFileLocks _partialFileLocks;
     private readonly IReceiverReporter _reporter;
     private readonly Action<FileReply> _sendReply;
     private readonly Dictionary<int, IncomingFile> _offeredFiles = [];
-    private readonly HashSet<(string Path, string NameSuffix)> _matchedStoredFiles = [];
-    private readonly RecordReader _records;
+    private readonly HashSet<(string Path, string NameSuffix)> _deduplicatedFiles = [];
+    private readonly RecordReader _recordReader;
     private readonly Lock _storeLock = new();
     private bool _isSuperseded;
-    private IncomingFile? _current;
+    private IncomingFile? _currentFile;
 
     /// <summary>Makes it; <see cref="Run"/> does the work.</summary>
     /// <param name="sendReply">Has a reply sent, and the loop look at how much of the stream is taken.</param>
@@ -44,7 +44,7 @@ internal sealed class IncomingFileWorker
         Action<FileReply> sendReply
     )
     {
-        (_peer, _buffer, _inbox, _partialLocks, _reporter, _sendReply) = (
+        (_peer, _buffer, _inbox, _partialFileLocks, _reporter, _sendReply) = (
             from,
             buffer,
             inbox,
@@ -52,11 +52,11 @@ internal sealed class IncomingFileWorker
             reporter,
             sendReply
         );
-        _records = new RecordReader(buffer) { OnConsumed = position => OnConsumed?.Invoke(position) };
+        _recordReader = new RecordReader(buffer) { OnStreamConsumed = position => OnStreamConsumed?.Invoke(position) };
     }
 
     /// <summary>Is told how much of the stream is taken.</summary>
-    public Action<long>? OnConsumed { get; init; }
+    public Action<long>? OnStreamConsumed { get; init; }
 
     /// <summary>
     /// Whether the stream was none of ours, or this side is out of order, so that the session makes no sense.
@@ -77,7 +77,7 @@ internal sealed class IncomingFileWorker
             IsFaulted = true;
             _reporter.Warn(
                 LineSanitizer.Sanitize(
-                    $"the session of {PeerAddress.FormatAddress(_peer)} is ended, which should not happen: {exception.GetType().Name}: {exception.Message}"
+                    $"the session of {PeerConversions.FormatAddress(_peer)} is ended, which should not happen: {exception.GetType().Name}: {exception.Message}"
                 )
             );
         }
@@ -89,7 +89,7 @@ internal sealed class IncomingFileWorker
     public void MarkSuperseded()
     {
         _buffer.Close();
-        _partialLocks.WakeAll();
+        _partialFileLocks.WakeAll();
         lock (_storeLock)
         {
             _isSuperseded = true;
@@ -100,7 +100,7 @@ internal sealed class IncomingFileWorker
     {
         try
         {
-            _partialLocks.LatestSessions.Register(_peer, this);
+            _partialFileLocks.LatestSessions.Register(_peer, this);
             while (TryReadHeader(out var header) && HandleRecord(header))
             {
                 // One record after the other.
@@ -108,7 +108,7 @@ internal sealed class IncomingFileWorker
         }
         finally
         {
-            _partialLocks.LatestSessions.Unregister(_peer, this);
+            _partialFileLocks.LatestSessions.Unregister(_peer, this);
             CloseAllFiles();
         }
     }
@@ -116,7 +116,7 @@ internal sealed class IncomingFileWorker
     private bool TryReadHeader(out RecordHeader header)
     {
         header = default;
-        if (!_records.TryReadHeader(out var bytes))
+        if (!_recordReader.TryReadHeader(out var bytes))
         {
             return false;
         }
@@ -130,10 +130,10 @@ internal sealed class IncomingFileWorker
     {
         if (header.Kind == RecordKind.Content)
         {
-            return _records.TryReadContent(header.Length, HandleContent);
+            return _recordReader.TryReadContent(header.Length, HandleContent);
         }
 
-        if (!_records.TryReadBody(header.Length, out var body))
+        if (!_recordReader.TryReadBody(header.Length, out var body))
         {
             return false;
         }
@@ -148,8 +148,8 @@ internal sealed class IncomingFileWorker
                 HandleEndFile(body);
                 return true;
             case RecordKind.AbortFile:
-                _current?.Discard();
-                _current = null;
+                _currentFile?.Discard();
+                _currentFile = null;
                 return true;
             default:
                 _sendReply(new FileReply(FileReplyKind.SessionEnded, FileIndex: 0));
@@ -169,16 +169,16 @@ internal sealed class IncomingFileWorker
             return false;
         }
 
-        if (_partialLocks.RecentlyStored.FindNameSuffix(offer, _matchedStoredFiles) is { } nameSuffix)
+        if (_partialFileLocks.RecentlyStored.FindNameSuffix(offer, _deduplicatedFiles) is { } nameSuffix)
         {
-            _sendReply(new FileReply(FileReplyKind.Stored, offer.FileIndex, Text: nameSuffix));
+            _sendReply(new FileReply(FileReplyKind.Stored, offer.FileIndex, NameSuffixOrReason: nameSuffix));
             return true;
         }
 
         if (
             IncomingFile.TryCreate(
                 _inbox,
-                _partialLocks,
+                _partialFileLocks,
                 offer,
                 () => _buffer.IsClosed,
                 out var error,
@@ -196,7 +196,7 @@ internal sealed class IncomingFileWorker
         {
             if (offer.RequiresReply)
             {
-                var digest = file.Resume();
+                var digest = file.LoadPartialFile();
                 _sendReply(new FileReply(FileReplyKind.Proceed, offer.FileIndex, file.ResumeOffset, Digest: digest));
             }
         });
@@ -222,8 +222,8 @@ internal sealed class IncomingFileWorker
                 return false;
             }
 
-            _current = file;
-            RunFileOperation(file, () => file.Begin(record.StartOffset));
+            _currentFile = file;
+            RunFileOperation(file, () => file.BeginWriting(record.StartOffset));
         }
 
         return true;
@@ -233,19 +233,19 @@ internal sealed class IncomingFileWorker
     {
         try
         {
-            IsFaulted = _current is { } file && !file.Write(chunk);
+            IsFaulted = _currentFile is { } file && !file.Write(chunk);
             return !IsFaulted;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            FailFile(_current!, exception);
+            FailFile(_currentFile!, exception);
             return true;
         }
     }
 
     private void HandleEndFile(ReadOnlySpan<byte> digest)
     {
-        if (_current is not { } file)
+        if (_currentFile is not { } file)
         {
             return;
         }
@@ -262,11 +262,11 @@ internal sealed class IncomingFileWorker
                     return;
                 }
 
-                name = file.Finish(bytes);
+                name = file.VerifyAndPublish(bytes);
                 if (name is not null)
                 {
                     nameSuffix = name.StartsWith(file.Name, StringComparison.Ordinal) ? name[file.Name.Length..] : "";
-                    _partialLocks.RecentlyStored.Add(file.Offer, bytes, nameSuffix);
+                    _partialFileLocks.RecentlyStored.Add(file.Offer, bytes, nameSuffix);
                 }
             }
 
@@ -284,7 +284,7 @@ internal sealed class IncomingFileWorker
             }
 
             _reporter.OnFileStored(_peer, file.Name, name, file.Offer.Size, isFastMode: true);
-            _sendReply(new FileReply(FileReplyKind.Stored, file.Offer.FileIndex, Text: nameSuffix));
+            _sendReply(new FileReply(FileReplyKind.Stored, file.Offer.FileIndex, NameSuffixOrReason: nameSuffix));
         });
         CloseCurrentFile();
     }
@@ -317,11 +317,11 @@ internal sealed class IncomingFileWorker
             new FileReply(
                 FileReplyKind.Rejected,
                 file.Offer.FileIndex,
-                Text: isDiskFull ? "its disk is full" : "it cannot be written there"
+                NameSuffixOrReason: isDiskFull ? "its disk is full" : "it cannot be written there"
             )
         );
         _offeredFiles.Remove(file.Offer.FileIndex);
-        _current = _current == file ? null : _current;
+        _currentFile = _currentFile == file ? null : _currentFile;
         file.Dispose();
     }
 
@@ -334,7 +334,7 @@ internal sealed class IncomingFileWorker
             offer.Size,
             error
         );
-        _sendReply(new FileReply(FileReplyKind.Rejected, offer.FileIndex, Text: peerError));
+        _sendReply(new FileReply(FileReplyKind.Rejected, offer.FileIndex, NameSuffixOrReason: peerError));
     }
 
     private void ReportInterrupted(IncomingFile file) =>
@@ -348,13 +348,13 @@ internal sealed class IncomingFileWorker
 
     private void CloseCurrentFile()
     {
-        _current?.Dispose();
-        _current = null;
+        _currentFile?.Dispose();
+        _currentFile = null;
     }
 
     private void CloseAllFiles()
     {
-        if (_current is { } current)
+        if (_currentFile is { } current)
         {
             ReportInterrupted(current);
         }

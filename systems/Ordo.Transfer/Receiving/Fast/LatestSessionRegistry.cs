@@ -9,16 +9,16 @@ namespace Ordo.Transfer.Receiving.Fast;
 /// </remarks>
 internal sealed class LatestSessionRegistry
 {
-    private readonly Dictionary<Peer, IncomingFileWorker> _latest = [];
+    private readonly Dictionary<Peer, IncomingFileWorker> _latestWorkerByPeer = [];
 
     /// <summary>A session begins. When this returns the one before of that sender stores nothing more.</summary>
     public void Register(Peer from, IncomingFileWorker worker)
     {
         IncomingFileWorker? previous;
-        lock (_latest)
+        lock (_latestWorkerByPeer)
         {
-            _latest.Remove(from, out previous);
-            _latest.Add(from, worker);
+            _latestWorkerByPeer.Remove(from, out previous);
+            _latestWorkerByPeer.Add(from, worker);
         }
 
         previous?.MarkSuperseded();
@@ -26,11 +26,11 @@ internal sealed class LatestSessionRegistry
 
     public void Unregister(Peer from, IncomingFileWorker worker)
     {
-        lock (_latest)
+        lock (_latestWorkerByPeer)
         {
-            if (_latest.TryGetValue(from, out var latest) && latest == worker)
+            if (_latestWorkerByPeer.TryGetValue(from, out var latest) && latest == worker)
             {
-                _latest.Remove(from);
+                _latestWorkerByPeer.Remove(from);
             }
         }
     }

@@ -9,7 +9,7 @@ internal sealed class PartialFileLocks(TimeSpan timeout)
     /// </summary>
     private static readonly TimeSpan DefaultLockTimeout = TimeSpan.FromSeconds(4);
 
-    private readonly object _gate = new(); // A monitor, since one session waits for another.
+    private readonly object _lock = new(); // A monitor, since one session waits for another.
     private readonly HashSet<string> _lockedPaths = [];
 
     public PartialFileLocks()
@@ -26,7 +26,7 @@ internal sealed class PartialFileLocks(TimeSpan timeout)
     public bool TryAcquire(string path, Func<bool> isCanceled)
     {
         var deadline = Environment.TickCount64 + (long)timeout.TotalMilliseconds;
-        lock (_gate)
+        lock (_lock)
         {
             while (!_lockedPaths.Add(path))
             {
@@ -36,7 +36,7 @@ internal sealed class PartialFileLocks(TimeSpan timeout)
                     return false;
                 }
 
-                Monitor.Wait(_gate, TimeSpan.FromMilliseconds(remainingMs));
+                Monitor.Wait(_lock, TimeSpan.FromMilliseconds(remainingMs));
             }
 
             return true;
@@ -46,18 +46,18 @@ internal sealed class PartialFileLocks(TimeSpan timeout)
     /// <summary>Has those who wait see whether they are stopped.</summary>
     public void WakeAll()
     {
-        lock (_gate)
+        lock (_lock)
         {
-            Monitor.PulseAll(_gate);
+            Monitor.PulseAll(_lock);
         }
     }
 
     public void Release(string path)
     {
-        lock (_gate)
+        lock (_lock)
         {
             _lockedPaths.Remove(path);
-            Monitor.PulseAll(_gate);
+            Monitor.PulseAll(_lock);
         }
     }
 }

@@ -10,7 +10,7 @@ internal sealed class RecentlyStoredFiles
     /// <summary>More than a sender can be ahead of what it hears.</summary>
     private const int MaxEntries = 16 * 1024;
 
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
     private readonly Queue<string> _evictionQueue = new();
     private readonly Dictionary<string, List<string>> _suffixesByKey = [];
 
@@ -18,8 +18,8 @@ internal sealed class RecentlyStoredFiles
     /// <param name="digest">Its SHA-256.</param>
     public void Add(FileOffer offer, ReadOnlySpan<byte> digest, string nameSuffix)
     {
-        var key = GetKey(offer, digest);
-        lock (_gate)
+        var key = CreateLookupKey(offer, digest);
+        lock (_lock)
         {
             if (!_suffixesByKey.TryGetValue(key, out var suffixes))
             {
@@ -47,15 +47,16 @@ internal sealed class RecentlyStoredFiles
     /// <returns>What was added to its name; null when it is not remembered.</returns>
     public string? FindNameSuffix(FileOffer offer, ISet<(string Path, string NameSuffix)> alreadyMatched)
     {
-        lock (_gate)
+        lock (_lock)
         {
             return
-                !offer.Digest.IsEmpty && _suffixesByKey.TryGetValue(GetKey(offer, offer.Digest.Span), out var suffixes)
+                !offer.Digest.IsEmpty
+                && _suffixesByKey.TryGetValue(CreateLookupKey(offer, offer.Digest.Span), out var suffixes)
                 ? suffixes.FindLast(nameSuffix => alreadyMatched.Add((offer.Path, nameSuffix)))
                 : null;
         }
     }
 
-    private static string GetKey(FileOffer offer, ReadOnlySpan<byte> digest) =>
+    private static string CreateLookupKey(FileOffer offer, ReadOnlySpan<byte> digest) =>
         $"{Convert.ToHexString(digest)}{offer.Path}";
 }

@@ -15,7 +15,7 @@ internal sealed class RecordReader(StreamRingBuffer buffer)
     public delegate bool ContentHandler(ReadOnlySpan<byte> chunk);
 
     /// <summary>Is told how much of the stream is taken while a long record comes.</summary>
-    public Action<long>? OnConsumed { get; init; }
+    public Action<long>? OnStreamConsumed { get; init; }
 
     /// <summary>Reads the bytes of the next head.</summary>
     public bool TryReadHeader(out ReadOnlySpan<byte> header) => TryRead(RecordHeader.Size, out header);
@@ -43,7 +43,7 @@ internal sealed class RecordReader(StreamRingBuffer buffer)
             _position += chunk.Length;
             length -= chunk.Length;
             buffer.AdvanceStart(_position);
-            OnConsumed?.Invoke(_position);
+            OnStreamConsumed?.Invoke(_position);
         }
 
         return true;

@@ -48,19 +48,19 @@ internal sealed class FastSendLoop
     /// The word that a session is gone has no seal: with a key it counts only after the receiver was silent for so
     /// long.
     /// </summary>
-    private static readonly TimeSpan MinSilenceBeforeReset = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinSilenceBeforeSessionReset = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly UdpPort _port;
-    private readonly Peer _receiver;
+    private readonly Peer _receiverPeer;
     private readonly IReadOnlyList<SendItem> _items;
     private readonly FastSendOptions _options;
     private readonly ISenderReporter _reporter;
     private readonly ByteWriter _frameHeader = new();
     private readonly byte[] _decryptBuffer = new byte[UdpPort.MaxDatagramSize];
     private long _ackedReplyCount;
-    private Instant _lastResumedAt;
+    private Instant _lastStallEndedAt;
     private bool _isSessionLost;
     private int _sessionLossCount;
 
@@ -76,7 +76,7 @@ internal sealed class FastSendLoop
         ISenderReporter reporter
     )
     {
-        (_port, _receiver, _items, _options, _reporter) = (port, receiver, items, options, reporter);
+        (_port, _receiverPeer, _items, _options, _reporter) = (port, receiver, items, options, reporter);
         Results = new SendResults(items);
     }
 
@@ -91,13 +91,13 @@ internal sealed class FastSendLoop
     public void Run(CancellationToken stop)
     {
         _port.DisableFragmentation();
-        while (!Results.IsFinished)
+        while (!Results.HasSessionEnded)
         {
-            using var session = new HandshakeInitiator(_port, _receiver, _options).Run(stop);
+            using var session = new HandshakeInitiator(_port, _receiverPeer, _options).Run(stop);
             Results.ResetForNewSession();
             (_ackedReplyCount, _isSessionLost) = (0, false);
             var buffer = new StreamRingBuffer(FastSendOptions.BufferSize);
-            var files = new OutgoingFileWorker(_items, Results, buffer, _port.Wake);
+            var files = new OutgoingFileWorker(_items, Results, buffer, _port.InterruptWait);
             var readerThread = new Thread(files.Run) { Name = "outgoing files", IsBackground = true };
             readerThread.Start();
             try
@@ -128,9 +128,9 @@ internal sealed class FastSendLoop
         );
         var nextProgressAt = MonotonicClock.Now;
         var lastStepAt = nextProgressAt;
-        _lastResumedAt = nextProgressAt;
+        _lastStallEndedAt = nextProgressAt;
         var completedBefore = Results.CompletedCount;
-        while (!Results.IsFinished && !_isSessionLost)
+        while (!Results.HasSessionEnded && !_isSessionLost)
         {
             if (stop.IsCancellationRequested)
             {
@@ -139,9 +139,9 @@ internal sealed class FastSendLoop
             }
 
             var now = MonotonicClock.Now;
-            _lastResumedAt = now - lastStepAt > StallThreshold ? now : _lastResumedAt;
+            _lastStallEndedAt = now - lastStepAt > StallThreshold ? now : _lastStallEndedAt;
             lastStepAt = now;
-            var isBusy = Receive(session, sender, now);
+            var isBusy = ReceiveDatagrams(session, sender, now);
             if (sender.ContiguousOffset > buffer.StartOffset)
             {
                 buffer.AdvanceStart(sender.ContiguousOffset);
@@ -151,7 +151,7 @@ internal sealed class FastSendLoop
             sender.Tick(now);
             isBusy |= SendBurst(session, sender, buffer, now);
             var idleTime = GetIdleTime(sender, now);
-            if (idleTime > MtuBlackHoleTimeout && session.DatagramSize > _options.DatagramSizes[^1])
+            if (idleTime > MtuBlackHoleTimeout && session.DatagramSize > _options.CandidateDatagramSizes[^1])
             {
                 _isSessionLost = true;
             }
@@ -159,20 +159,20 @@ internal sealed class FastSendLoop
             if (idleTime > _options.IdleTimeout)
             {
                 throw new CommandException(
-                    $"{_options.Target} says nothing any more: send the same files again later, and what has arrived of them is not sent again."
+                    $"{_options.ReceiverDisplayName} says nothing any more: send the same files again later, and what has arrived of them is not sent again."
                 );
             }
 
             if (now >= nextProgressAt)
             {
                 var (item, ackedBytes, size) = files.GetProgress();
-                _reporter.ReportProgress(item.Name, ackedBytes, size);
+                _reporter.ReportProgress(item.RemoteName, ackedBytes, size);
                 nextProgressAt = now + ProgressInterval;
             }
 
             if (!isBusy)
             {
-                _port.Wait(MonotonicClock.MicrosecondsUntil(Instant.Min(sender.Deadline, nextProgressAt)));
+                _port.WaitForDatagrams(MonotonicClock.MicrosecondsUntil(Instant.Min(sender.Deadline, nextProgressAt)));
             }
         }
 
@@ -180,7 +180,7 @@ internal sealed class FastSendLoop
         if (_sessionLossCount > MaxSessionLosses && _isSessionLost)
         {
             throw new CommandException(
-                $"{_options.Target} forgets its sessions as fast as it gives them: is something else than 'ordo transfer receive' there?"
+                $"{_options.ReceiverDisplayName} forgets its sessions as fast as it gives them: is something else than 'ordo transfer receive' there?"
             );
         }
 
@@ -191,7 +191,7 @@ internal sealed class FastSendLoop
             sender.RetransmittedBytes,
             sender.SmoothedRttUs
         );
-        if (Results.IsFinished)
+        if (Results.HasSessionEnded)
         {
             SendFinalAck(session, sender, buffer);
         }
@@ -205,7 +205,7 @@ internal sealed class FastSendLoop
         const int RepeatCount = 3;
         for (var i = 0; i < RepeatCount; i++)
         {
-            var datagram = _port.GetSendBuffer(DatagramHeader.Size + session.SenderCipher.Overhead, _receiver);
+            var datagram = _port.GetSendBuffer(DatagramHeader.Size + session.SenderCipher.OverheadBytes, _receiverPeer);
             var number = ClosePacketNumber + (ulong)i;
             new DatagramHeader(DatagramKind.Close, session.Id, number).Write(datagram);
             session.SenderCipher.Encrypt(datagram, DatagramHeader.Size, number);
@@ -241,7 +241,10 @@ internal sealed class FastSendLoop
         _frameHeader.Clear();
         new DataFrame(packet.LeastUnacked, _ackedReplyCount, packet.AckImmediately, packet.Offset).Write(_frameHeader);
         var dataOffset = DatagramHeader.Size + _frameHeader.Length;
-        var datagram = _port.GetSendBuffer(dataOffset + packet.Size + session.SenderCipher.Overhead, _receiver);
+        var datagram = _port.GetSendBuffer(
+            dataOffset + packet.Size + session.SenderCipher.OverheadBytes,
+            _receiverPeer
+        );
         new DatagramHeader(DatagramKind.Data, session.Id, (ulong)packet.PacketNumber).Write(datagram);
         _frameHeader.WrittenSpan.CopyTo(datagram[DatagramHeader.Size..]);
         buffer.CopyTo(packet.Offset, datagram.Slice(dataOffset, packet.Size));
@@ -249,13 +252,17 @@ internal sealed class FastSendLoop
         DatagramHeader.WriteCrc(datagram);
     }
 
-    private bool Receive(FastSenderSession session, StreamSender sender, Instant now)
+    private bool ReceiveDatagrams(FastSenderSession session, StreamSender sender, Instant now)
     {
         var count = _port.Receive();
         for (var i = 0; i < count; i++)
         {
             var datagram = _port.GetReceivedDatagram(i, out var from);
-            if (from == _receiver && DatagramHeader.TryRead(datagram, out var header) && header.SessionId == session.Id)
+            if (
+                from == _receiverPeer
+                && DatagramHeader.TryRead(datagram, out var header)
+                && header.SessionId == session.Id
+            )
             {
                 HandleDatagram(session, sender, datagram, header, now);
             }
@@ -276,7 +283,8 @@ internal sealed class FastSendLoop
         {
             var idleTime = GetIdleTime(sender, now);
             _isSessionLost |=
-                _options.Key is null || (idleTime > MinSilenceBeforeReset && idleTime > 2 * sender.ProbeTimeout);
+                _options.EncryptionKey is null
+                || (idleTime > MinSilenceBeforeSessionReset && idleTime > 2 * sender.ProbeTimeout);
         }
         else if (
             header.Kind == DatagramKind.Ack
@@ -297,7 +305,7 @@ internal sealed class FastSendLoop
 
     /// <summary>How long the receiver has said nothing while this side listened.</summary>
     private TimeSpan GetIdleTime(StreamSender sender, Instant now) =>
-        now - Instant.Max(sender.LastReceivedAt, _lastResumedAt);
+        now - Instant.Max(sender.LastReceivedAt, _lastStallEndedAt);
 
     private void HandleReplies(in AckFrame ack, StreamSender sender)
     {

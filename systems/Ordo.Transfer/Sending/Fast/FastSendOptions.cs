@@ -3,8 +3,8 @@ using Ordo.Transfer.Keys;
 namespace Ordo.Transfer.Sending.Fast;
 
 /// <summary>How files are sent in the fast mode.</summary>
-/// <param name="Target">The receiver as it was typed, for messages.</param>
-internal sealed record FastSendOptions(string Target)
+/// <param name="ReceiverDisplayName">The receiver as it was typed, for messages.</param>
+internal sealed record FastSendOptions(string ReceiverDisplayName)
 {
     /// <summary>
     /// The stream that is sent and not acknowledged is kept in memory: at a round trip of 100 ms this is 160 MB/s.
@@ -15,7 +15,7 @@ internal sealed record FastSendOptions(string Target)
     public static readonly TimeSpan DefaultIdleTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>The key that both sides have; null when there is none.</summary>
-    public TransferKey? Key { get; init; }
+    public TransferKey? EncryptionKey { get; init; }
 
     /// <summary>How long to wait for a receiver that says nothing.</summary>
     public TimeSpan IdleTimeout { get; init; } = DefaultIdleTimeout;
@@ -24,5 +24,5 @@ internal sealed record FastSendOptions(string Target)
     /// Datagram sizes to try, falling: large frames, Ethernet, and any IPv6 link (RFC 8200, §5), each less the headers.
     /// </summary>
     /// <remarks>64 KB would gain nothing on a loopback, and a system with little memory refuses such pieces.</remarks>
-    public IReadOnlyList<int> DatagramSizes { get; init; } = [8_952, 1_452, 1_232];
+    public IReadOnlyList<int> CandidateDatagramSizes { get; init; } = [8_952, 1_452, 1_232];
 }

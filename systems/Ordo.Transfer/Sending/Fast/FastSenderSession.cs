@@ -11,10 +11,11 @@ internal sealed record FastSenderSession(
     DatagramCipher ReceiverCipher
 ) : IDisposable
 {
-    public int DatagramSize => HandshakeResponse.HandshakeSize;
+    public int DatagramSize => HandshakeResponse.AcceptedDatagramSize;
 
     /// <summary>How many bytes of the stream a datagram takes.</summary>
-    public int MaxPayloadSize => DatagramSize - DatagramHeader.Size - DataFrame.MaxHeaderSize - SenderCipher.Overhead;
+    public int MaxPayloadSize =>
+        DatagramSize - DatagramHeader.Size - DataFrame.MaxHeaderSize - SenderCipher.OverheadBytes;
 
     public void Dispose()
     {

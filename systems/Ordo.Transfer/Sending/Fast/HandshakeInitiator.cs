@@ -33,7 +33,7 @@ internal sealed class HandshakeInitiator(UdpPort port, Peer receiver, FastSendOp
     /// <exception cref="OperationCanceledException">It was ended.</exception>
     public FastSenderSession Run(CancellationToken stop)
     {
-        using var cipher = DatagramCipher.ForHandshake(options.Key, _nonce);
+        using var cipher = DatagramCipher.ForHandshake(options.EncryptionKey, _nonce);
         var startedAt = MonotonicClock.Now;
         for (var nextSendAt = startedAt; ; )
         {
@@ -43,7 +43,7 @@ internal sealed class HandshakeInitiator(UdpPort port, Peer receiver, FastSendOp
             {
                 throw new CommandException(
                     _rejectionMessage
-                        ?? $"no session at {options.Target}: {_timeoutReason}. Is 'ordo transfer receive' running there?"
+                        ?? $"no session at {options.ReceiverDisplayName}: {_timeoutReason}. Is 'ordo transfer receive' running there?"
                 );
             }
 
@@ -53,11 +53,14 @@ internal sealed class HandshakeInitiator(UdpPort port, Peer receiver, FastSendOp
                 nextSendAt = now + RetryInterval;
             }
 
-            port.Wait(MonotonicClock.MicrosecondsUntil(nextSendAt));
-            var session = Receive();
+            port.WaitForDatagrams(MonotonicClock.MicrosecondsUntil(nextSendAt));
+            var session = ReceiveResponses();
             if (
                 _rejectionMessage is not null
-                && (options.Key is null || (session is null && MonotonicClock.Now - startedAt > RejectionGracePeriod))
+                && (
+                    options.EncryptionKey is null
+                    || (session is null && MonotonicClock.Now - startedAt > RejectionGracePeriod)
+                )
             )
             {
                 session?.Dispose();
@@ -73,13 +76,13 @@ internal sealed class HandshakeInitiator(UdpPort port, Peer receiver, FastSendOp
 
     private void SendHandshakes(DatagramCipher cipher)
     {
-        foreach (var size in options.DatagramSizes)
+        foreach (var size in options.CandidateDatagramSizes)
         {
             var datagram = port.GetSendBuffer(size, receiver);
             datagram.Clear();
             var number = _nextPacketNumber++;
             new DatagramHeader(DatagramKind.Handshake, SessionId: 0, number).Write(datagram);
-            new HandshakeRequest(_nonce, options.Key is not null).Write(datagram);
+            new HandshakeRequest(_nonce, options.EncryptionKey is not null).Write(datagram);
             datagram[HandshakeRequest.BodyOffset] = HandshakeRequest.ProtocolVersion;
             cipher.Encrypt(datagram, HandshakeRequest.BodyOffset, number);
             DatagramHeader.WriteCrc(datagram);
@@ -90,7 +93,7 @@ internal sealed class HandshakeInitiator(UdpPort port, Peer receiver, FastSendOp
     }
 
     /// <summary>Reads answers; of several, that to the largest datagram counts.</summary>
-    private FastSenderSession? Receive()
+    private FastSenderSession? ReceiveResponses()
     {
         FastSenderSession? session = null;
         for (int count; (count = port.Receive()) > 0; )
@@ -134,7 +137,7 @@ internal sealed class HandshakeInitiator(UdpPort port, Peer receiver, FastSendOp
         }
 
         var receiverNonce = Nonce.Read(datagram[DatagramHeader.Size..]);
-        var cipher = DatagramCipher.ForReceiver(options.Key, _nonce, receiverNonce);
+        var cipher = DatagramCipher.ForReceiver(options.EncryptionKey, _nonce, receiverNonce);
         if (
             !cipher.TryDecrypt(
                 datagram,
@@ -144,14 +147,17 @@ internal sealed class HandshakeInitiator(UdpPort port, Peer receiver, FastSendOp
                 out var body
             )
             || !HandshakeResponse.TryRead(body, out var response)
-            || !options.DatagramSizes.Contains(response.HandshakeSize)
+            || !options.CandidateDatagramSizes.Contains(response.AcceptedDatagramSize)
         )
         {
             cipher.Dispose();
             return session;
         }
 
-        if (session is not null && (session.Id != header.SessionId || session.DatagramSize >= response.HandshakeSize))
+        if (
+            session is not null
+            && (session.Id != header.SessionId || session.DatagramSize >= response.AcceptedDatagramSize)
+        )
         {
             cipher.Dispose();
             return session;
@@ -161,7 +167,7 @@ internal sealed class HandshakeInitiator(UdpPort port, Peer receiver, FastSendOp
         return new FastSenderSession(
             header.SessionId,
             response,
-            DatagramCipher.ForSender(options.Key, _nonce, receiverNonce),
+            DatagramCipher.ForSender(options.EncryptionKey, _nonce, receiverNonce),
             cipher
         );
     }
@@ -177,11 +183,11 @@ internal sealed class HandshakeInitiator(UdpPort port, Peer receiver, FastSendOp
         _rejectionMessage = reason switch
         {
             RejectionReason.VersionMismatch =>
-                $"the receiver at {options.Target} speaks another version of the fast mode: send with --classic, or bring both to one version.",
+                $"the receiver at {options.ReceiverDisplayName} speaks another version of the fast mode: send with --classic, or bring both to one version.",
             RejectionReason.KeyRequired =>
-                $"the receiver at {options.Target} asks for a key: give --key-file, the same as there.",
+                $"the receiver at {options.ReceiverDisplayName} asks for a key: give --key-file, the same as there.",
             RejectionReason.KeyMismatch =>
-                $"the receiver at {options.Target} has no key, or another one: both sides need the same --key-file.",
+                $"the receiver at {options.ReceiverDisplayName} has no key, or another one: both sides need the same --key-file.",
             _ => _rejectionMessage,
         };
     }

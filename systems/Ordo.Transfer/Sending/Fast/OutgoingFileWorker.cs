@@ -27,9 +27,9 @@ internal sealed class OutgoingFileWorker(
     /// <summary>How much of a file is read at once.</summary>
     private const int ReadSize = 4 * RecordHeader.MaxContentSize;
 
-    private readonly byte[] _chunk = GC.AllocateUninitializedArray<byte>(ReadSize);
+    private readonly byte[] _readBuffer = GC.AllocateUninitializedArray<byte>(ReadSize);
     private readonly Dictionary<int, FileOffer> _offers = [];
-    private readonly RecordWriter _records = new(buffer, wake);
+    private readonly RecordWriter _recordWriter = new(buffer, wake);
     private readonly ProgressTracker _progress = new();
     private readonly Queue<(long StreamOffset, int FileIndex)> _unsentEndRecords = new();
     private int _currentFileIndex = -1;
@@ -62,10 +62,10 @@ internal sealed class OutgoingFileWorker(
     {
         if (TrySendAll())
         {
-            _records.Write(RecordKind.EndSession, []);
+            _recordWriter.Write(RecordKind.EndSession, []);
         }
 
-        RemoveSentEndRecords();
+        DequeueSentEndRecords();
         foreach (var (_, fileIndex) in _unsentEndRecords)
         {
             results.SetSentOffer(fileIndex, null);
@@ -80,10 +80,10 @@ internal sealed class OutgoingFileWorker(
         {
             for (; next < Math.Min(items.Count, fileIndex + OfferLookahead); next++)
             {
-                _ = TryOffer(next);
+                _ = TryOfferFile(next);
             }
 
-            if (_offers.TryGetValue(fileIndex, out var offer) && !Send(offer))
+            if (_offers.TryGetValue(fileIndex, out var offer) && !SendFileWithRetry(offer))
             {
                 return false;
             }
@@ -109,29 +109,29 @@ internal sealed class OutgoingFileWorker(
         if (
             !_offers.ContainsKey(fileIndex)
             || !results.WaitForResult(fileIndex)
-            || TryOffer(fileIndex) is not { } offer
+            || TryOfferFile(fileIndex) is not { } offer
         )
         {
             return true;
         }
 
-        if (!Send(offer))
+        if (!SendFileWithRetry(offer))
         {
             return false;
         }
 
         if (results.WaitForResult(fileIndex))
         {
-            results.MarkFailed(fileIndex, "it arrived damaged twice: is it being changed?");
+            results.MarkFileFailed(fileIndex, "it arrived damaged twice: is it being changed?");
         }
 
         return true;
     }
 
     /// <returns>Null when there is nothing to offer.</returns>
-    private FileOffer? TryOffer(int fileIndex)
+    private FileOffer? TryOfferFile(int fileIndex)
     {
-        if (results.IsCompleted(fileIndex))
+        if (results.IsFileCompleted(fileIndex))
         {
             return null;
         }
@@ -139,31 +139,31 @@ internal sealed class OutgoingFileWorker(
         try
         {
             var item = items[fileIndex];
-            using var source = SourceFile.Open(item.Path);
-            var offer = new FileOffer(fileIndex, item.Name, source.Length, source.ModifiedMs);
+            using var source = SourceFile.Open(item.LocalPath);
+            var offer = new FileOffer(fileIndex, item.RemoteName, source.Length, source.ModifiedAtUnixMs);
             if (results.GetSentOffer(fileIndex) is { } sent && sent == offer with { Digest = sent.Digest })
             {
                 offer = sent;
             }
 
             _offers[fileIndex] = offer;
-            results.SetSize(fileIndex, offer.Size);
-            return _records.Write(offer) ? offer : null;
+            results.SetFileSize(fileIndex, offer.Size);
+            return _recordWriter.Write(offer) ? offer : null;
         }
         catch (CommandException exception)
         {
-            results.MarkFailed(fileIndex, exception.Message);
+            results.MarkFileFailed(fileIndex, exception.Message);
             return null;
         }
     }
 
     /// <summary>Sends a file, and once more from its start when it was changed meanwhile.</summary>
     /// <returns>False when the stream is closed.</returns>
-    private bool Send(FileOffer offer)
+    private bool SendFileWithRetry(FileOffer offer)
     {
         for (var attempt = 1; ; attempt++)
         {
-            var outcome = TrySend(offer);
+            var outcome = SendFileOnce(offer);
             if (outcome != SendOutcome.FileChanged)
             {
                 return outcome == SendOutcome.Done;
@@ -176,7 +176,7 @@ internal sealed class OutgoingFileWorker(
 
             if (attempt == MaxAttempts)
             {
-                results.MarkFailed(
+                results.MarkFileFailed(
                     offer.FileIndex,
                     "it is being changed while it is sent; send it again when it is at rest"
                 );
@@ -184,7 +184,7 @@ internal sealed class OutgoingFileWorker(
             }
 
             results.ClearProceedReply(offer.FileIndex);
-            if (TryOffer(offer.FileIndex) is not { } newOffer)
+            if (TryOfferFile(offer.FileIndex) is not { } newOffer)
             {
                 return !buffer.IsClosed;
             }
@@ -193,10 +193,10 @@ internal sealed class OutgoingFileWorker(
         }
     }
 
-    private SendOutcome TrySend(FileOffer offer)
+    private SendOutcome SendFileOnce(FileOffer offer)
     {
         var proceedReply = offer.RequiresReply ? results.WaitForProceedReply(offer.FileIndex) : null;
-        if (results.IsCompleted(offer.FileIndex))
+        if (results.IsFileCompleted(offer.FileIndex))
         {
             return SendOutcome.Done;
         }
@@ -208,14 +208,14 @@ internal sealed class OutgoingFileWorker(
 
         try
         {
-            using var source = SourceFile.Open(items[offer.FileIndex].Path);
-            return source.Length == offer.Size && source.ModifiedMs == offer.ModifiedMs
+            using var source = SourceFile.Open(items[offer.FileIndex].LocalPath);
+            return source.Length == offer.Size && source.ModifiedAtUnixMs == offer.ModifiedAtUnixMs
                 ? SendContent(offer, source, proceedReply)
                 : SendOutcome.FileChanged;
         }
         catch (CommandException exception)
         {
-            results.MarkFailed(offer.FileIndex, exception.Message);
+            results.MarkFileFailed(offer.FileIndex, exception.Message);
             return InterruptFile(offer, proceedReply) ? SendOutcome.Done : SendOutcome.StreamClosed;
         }
     }
@@ -232,7 +232,7 @@ internal sealed class OutgoingFileWorker(
         }
 
         return proceedReply is { StartOffset: > 0 }
-            ? _records.Write(new BeginFileRecord(offer.FileIndex, proceedReply.StartOffset))
+            ? _recordWriter.Write(new BeginFileRecord(offer.FileIndex, proceedReply.StartOffset))
             : AbortFile(offer);
     }
 
@@ -245,11 +245,11 @@ internal sealed class OutgoingFileWorker(
         _currentFileIndex = -1;
         if (hasStarted)
         {
-            return _records.Write(RecordKind.AbortFile, []);
+            return _recordWriter.Write(RecordKind.AbortFile, []);
         }
 
-        return _records.Write(new BeginFileRecord(offer.FileIndex, StartOffset: 0))
-            && _records.Write(RecordKind.AbortFile, []);
+        return _recordWriter.Write(new BeginFileRecord(offer.FileIndex, StartOffset: 0))
+            && _recordWriter.Write(RecordKind.AbortFile, []);
     }
 
     private SendOutcome SendContent(FileOffer offer, SourceFile source, FileReply? proceedReply)
@@ -273,20 +273,20 @@ internal sealed class OutgoingFileWorker(
 
         while (position < offer.Size)
         {
-            var chunk = _chunk.AsSpan(0, (int)Math.Min(ReadSize, offer.Size - position));
+            var chunk = _readBuffer.AsSpan(0, (int)Math.Min(ReadSize, offer.Size - position));
             if (!source.TryRead(position, chunk))
             {
                 return SendOutcome.FileChanged;
             }
 
             hash.AppendData(chunk);
-            if (!_records.WriteContent(chunk))
+            if (!_recordWriter.WriteContent(chunk))
             {
                 return SendOutcome.StreamClosed;
             }
 
             position += chunk.Length;
-            _progress.Add(new ProgressCheckpoint(_records.Position, offer.FileIndex, position, offer.Size));
+            _progress.Add(new ProgressCheckpoint(_recordWriter.Position, offer.FileIndex, position, offer.Size));
             if (results.GetError(offer.FileIndex) is not null)
             {
                 return AbortFile(offer) ? SendOutcome.Done : SendOutcome.StreamClosed;
@@ -299,8 +299,8 @@ internal sealed class OutgoingFileWorker(
     private bool BeginFile(FileOffer offer, long position)
     {
         _currentFileIndex = offer.FileIndex;
-        var isOpen = _records.Write(new BeginFileRecord(offer.FileIndex, position));
-        _progress.Add(new ProgressCheckpoint(_records.Position, offer.FileIndex, position, offer.Size));
+        var isOpen = _recordWriter.Write(new BeginFileRecord(offer.FileIndex, position));
+        _progress.Add(new ProgressCheckpoint(_recordWriter.Position, offer.FileIndex, position, offer.Size));
         return isOpen;
     }
 
@@ -308,16 +308,16 @@ internal sealed class OutgoingFileWorker(
     {
         _currentFileIndex = -1;
         results.SetSentOffer(offer.FileIndex, offer with { Digest = digest });
-        var isOpen = _records.WriteEndFile(digest);
-        RemoveSentEndRecords();
-        _unsentEndRecords.Enqueue((_records.Position, offer.FileIndex));
+        var isOpen = _recordWriter.WriteEndFile(digest);
+        DequeueSentEndRecords();
+        _unsentEndRecords.Enqueue((_recordWriter.Position, offer.FileIndex));
         return isOpen ? SendOutcome.Done : SendOutcome.StreamClosed;
     }
 
     /// <summary>Drops the files whose end has left for the network; the receiver cannot have the others.</summary>
-    private void RemoveSentEndRecords()
+    private void DequeueSentEndRecords()
     {
-        while (_unsentEndRecords.TryPeek(out var end) && end.StreamOffset <= buffer.MaxReadOffset)
+        while (_unsentEndRecords.TryPeek(out var end) && end.StreamOffset <= buffer.HighestReadOffset)
         {
             _unsentEndRecords.Dequeue();
         }
@@ -328,7 +328,7 @@ internal sealed class OutgoingFileWorker(
     {
         for (var position = 0L; position < proceedReply.StartOffset && !buffer.IsClosed; )
         {
-            var chunk = _chunk.AsSpan(0, (int)Math.Min(ReadSize, proceedReply.StartOffset - position));
+            var chunk = _readBuffer.AsSpan(0, (int)Math.Min(ReadSize, proceedReply.StartOffset - position));
             if (!source.TryRead(position, chunk))
             {
                 return false;

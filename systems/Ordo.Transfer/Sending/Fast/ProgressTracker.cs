@@ -14,7 +14,7 @@ internal readonly record struct ProgressCheckpoint(long StreamOffset, int FileIn
 internal sealed class ProgressTracker
 {
     private readonly ConcurrentQueue<ProgressCheckpoint> _checkpoints = new();
-    private ProgressCheckpoint _last;
+    private ProgressCheckpoint _lastAckedCheckpoint;
 
     public void Add(ProgressCheckpoint checkpoint) => _checkpoints.Enqueue(checkpoint);
 
@@ -23,9 +23,9 @@ internal sealed class ProgressTracker
     {
         while (_checkpoints.TryPeek(out var next) && next.StreamOffset <= ackedOffset)
         {
-            _checkpoints.TryDequeue(out _last);
+            _checkpoints.TryDequeue(out _lastAckedCheckpoint);
         }
 
-        return _last;
+        return _lastAckedCheckpoint;
     }
 }

@@ -8,18 +8,18 @@ namespace Ordo.Transfer.Sending.Fast;
 /// </remarks>
 internal sealed class SendResults
 {
-    private readonly object _gate = new(); // A monitor, since the thread of the files waits for the loop.
+    private readonly object _lock = new(); // A monitor, since the thread of the files waits for the loop.
     private readonly IReadOnlyList<SendItem> _items;
     private readonly FileReply?[] _proceedReplies;
     private readonly string?[] _storedNames;
     private readonly string?[] _errors;
     private readonly bool[] _hasDigestMismatch;
-    private readonly long[] _sizes;
+    private readonly long[] _fileSizes;
     private readonly FileOffer?[] _sentOffers;
     private bool _isClosed;
 
     public SendResults(IReadOnlyList<SendItem> items) =>
-        (_items, _proceedReplies, _storedNames, _errors, _hasDigestMismatch, _sizes, _sentOffers) = (
+        (_items, _proceedReplies, _storedNames, _errors, _hasDigestMismatch, _fileSizes, _sentOffers) = (
             items,
             new FileReply?[items.Count],
             new string?[items.Count],
@@ -30,26 +30,26 @@ internal sealed class SendResults
         );
 
     /// <summary>Whether the receiver has said its last word.</summary>
-    public bool IsFinished { get; private set; }
+    public bool HasSessionEnded { get; private set; }
 
     /// <summary>The name a file got; null while it has none.</summary>
-    public string? GetStoredName(int fileIndex) => Read(_storedNames, fileIndex);
+    public string? GetStoredName(int fileIndex) => ReadUnderLock(_storedNames, fileIndex);
 
     /// <summary>The size of a file when it was offered; 0 when it was not.</summary>
-    public long GetSize(int fileIndex)
+    public long GetFileSize(int fileIndex)
     {
-        lock (_gate)
+        lock (_lock)
         {
-            return _sizes[fileIndex];
+            return _fileSizes[fileIndex];
         }
     }
 
     /// <summary>Notes the size of a file as it is offered.</summary>
-    public void SetSize(int fileIndex, long size)
+    public void SetFileSize(int fileIndex, long size)
     {
-        lock (_gate)
+        lock (_lock)
         {
-            _sizes[fileIndex] = size;
+            _fileSizes[fileIndex] = size;
         }
     }
 
@@ -58,7 +58,7 @@ internal sealed class SendResults
     /// </summary>
     public FileOffer? GetSentOffer(int fileIndex)
     {
-        lock (_gate)
+        lock (_lock)
         {
             return _sentOffers[fileIndex];
         }
@@ -67,7 +67,7 @@ internal sealed class SendResults
     /// <summary>Notes that a file is sent to its end, before its last record is; null when that has not left.</summary>
     public void SetSentOffer(int fileIndex, FileOffer? offer)
     {
-        lock (_gate)
+        lock (_lock)
         {
             _sentOffers[fileIndex] = offer;
         }
@@ -76,7 +76,7 @@ internal sealed class SendResults
     /// <summary>A file is offered once more: what was said of it counts no more.</summary>
     public void ClearProceedReply(int fileIndex)
     {
-        lock (_gate)
+        lock (_lock)
         {
             _proceedReplies[fileIndex] = null;
         }
@@ -87,7 +87,7 @@ internal sealed class SendResults
     {
         get
         {
-            lock (_gate)
+            lock (_lock)
             {
                 return _storedNames.Zip(_errors).Count(result => (result.First ?? result.Second) is not null);
             }
@@ -95,12 +95,12 @@ internal sealed class SendResults
     }
 
     /// <summary>Why a file is not sent; null when there is no reason.</summary>
-    public string? GetError(int fileIndex) => Read(_errors, fileIndex);
+    public string? GetError(int fileIndex) => ReadUnderLock(_errors, fileIndex);
 
     /// <summary>Whether a file needs nothing any more.</summary>
-    public bool IsCompleted(int fileIndex)
+    public bool IsFileCompleted(int fileIndex)
     {
-        lock (_gate)
+        lock (_lock)
         {
             return _storedNames[fileIndex] is not null || _errors[fileIndex] is not null;
         }
@@ -109,7 +109,7 @@ internal sealed class SendResults
     /// <summary>A session begins anew: what was said of files that are not settled counts no more.</summary>
     public void ResetForNewSession()
     {
-        lock (_gate)
+        lock (_lock)
         {
             Array.Clear(_proceedReplies);
             Array.Clear(_hasDigestMismatch);
@@ -119,17 +119,17 @@ internal sealed class SendResults
 
     public void Close()
     {
-        lock (_gate)
+        lock (_lock)
         {
             _isClosed = true;
-            Monitor.PulseAll(_gate);
+            Monitor.PulseAll(_lock);
         }
     }
 
     /// <summary>A file cannot be sent, for a reason of this side.</summary>
-    public void MarkFailed(int fileIndex, string error)
+    public void MarkFileFailed(int fileIndex, string error)
     {
-        lock (_gate)
+        lock (_lock)
         {
             _errors[fileIndex] ??= error;
         }
@@ -139,7 +139,7 @@ internal sealed class SendResults
     /// <returns>False when it speaks of no file of this session.</returns>
     public bool HandleReply(FileReply reply)
     {
-        lock (_gate)
+        lock (_lock)
         {
             if (reply.FileIndex >= _proceedReplies.Length)
             {
@@ -152,22 +152,22 @@ internal sealed class SendResults
                     _proceedReplies[reply.FileIndex] = reply;
                     break;
                 case FileReplyKind.Stored:
-                    _storedNames[reply.FileIndex] = _items[reply.FileIndex].Name + reply.Text;
+                    _storedNames[reply.FileIndex] = _items[reply.FileIndex].RemoteName + reply.NameSuffixOrReason;
                     _sentOffers[reply.FileIndex] = null;
                     break;
                 case FileReplyKind.Rejected:
-                    _errors[reply.FileIndex] = $"the receiver refuses it: {reply.Text}";
+                    _errors[reply.FileIndex] = $"the receiver refuses it: {reply.NameSuffixOrReason}";
                     break;
                 case FileReplyKind.DigestMismatch:
                     _hasDigestMismatch[reply.FileIndex] = true;
                     _sentOffers[reply.FileIndex] = null;
                     break;
                 default:
-                    IsFinished = true;
+                    HasSessionEnded = true;
                     break;
             }
 
-            Monitor.PulseAll(_gate);
+            Monitor.PulseAll(_lock);
             return true;
         }
     }
@@ -195,7 +195,7 @@ internal sealed class SendResults
             || _storedNames[fileIndex] is not null
             || _errors[fileIndex] is not null
         );
-        lock (_gate)
+        lock (_lock)
         {
             _hasDigestMismatch[fileIndex] = false;
             _proceedReplies[fileIndex] = hasDigestMismatch ? null : _proceedReplies[fileIndex];
@@ -206,18 +206,18 @@ internal sealed class SendResults
 
     private void WaitUntil(Func<bool> condition)
     {
-        lock (_gate)
+        lock (_lock)
         {
             while (!_isClosed && !condition())
             {
-                Monitor.Wait(_gate);
+                Monitor.Wait(_lock);
             }
         }
     }
 
-    private string? Read(string?[] values, int fileIndex)
+    private string? ReadUnderLock(string?[] values, int fileIndex)
     {
-        lock (_gate)
+        lock (_lock)
         {
             return values[fileIndex];
         }

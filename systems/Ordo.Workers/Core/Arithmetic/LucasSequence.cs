@@ -21,22 +21,22 @@ internal sealed class LucasSequence(BigInteger modulus, int discriminant)
     /// <summary>Goes from k to 2k.</summary>
     public void DoubleIndex()
     {
-        U = Reduce(U * V);
-        V = Reduce((V * V) - (2 * _powerOfQ));
-        _powerOfQ = Reduce(_powerOfQ * _powerOfQ);
+        U = ReduceModulo(U * V);
+        V = ReduceModulo((V * V) - (2 * _powerOfQ));
+        _powerOfQ = ReduceModulo(_powerOfQ * _powerOfQ);
     }
 
     /// <summary>Goes from k to k + 1.</summary>
     public void IncrementIndex()
     {
         (U, V) = (HalveModulo(U + V), HalveModulo((discriminant * U) + V));
-        _powerOfQ = Reduce(_powerOfQ * _q);
+        _powerOfQ = ReduceModulo(_powerOfQ * _q);
     }
 
     /// <summary>Half of a number, of which one and its sum with the odd modulus is even.</summary>
-    private BigInteger HalveModulo(BigInteger number) => Reduce((number.IsEven ? number : number + modulus) >> 1);
+    private BigInteger HalveModulo(BigInteger number) => ReduceModulo((number.IsEven ? number : number + modulus) >> 1);
 
-    private BigInteger Reduce(BigInteger number)
+    private BigInteger ReduceModulo(BigInteger number)
     {
         var remainder = number % modulus;
         return remainder.Sign < 0 ? remainder + modulus : remainder;

@@ -5,7 +5,7 @@ namespace Ordo.Workers.Core.Arithmetic;
 internal readonly struct MontgomeryArithmetic
 {
     private readonly ulong _modulus;
-    private readonly ulong _inverse;
+    private readonly ulong _modulusInverse;
     private readonly ulong _rSquared;
 
     /// <summary>Prepares a modulus; costs one division and about ten multiplications.</summary>
@@ -13,12 +13,12 @@ internal readonly struct MontgomeryArithmetic
     public MontgomeryArithmetic(ulong modulus)
     {
         _modulus = modulus;
-        _inverse = ComputeInverse(modulus);
+        _modulusInverse = ComputeInverse(modulus);
         One = unchecked(0 - modulus) % modulus;
 
         // 2¹²⁸ mod n, which carries a number into the form: doubled once and squared six times, 2⁰ becomes 2⁶⁴, in the
         // form.
-        var power = Double(One);
+        var power = DoubleResidue(One);
         for (var bits = 1; bits < 64; bits *= 2)
         {
             power = Multiply(power, power);
@@ -55,7 +55,7 @@ internal readonly struct MontgomeryArithmetic
     public ulong Multiply(ulong left, ulong right)
     {
         var high = Math.BigMul(left, right, out var low);
-        var correction = Math.BigMul(unchecked(low * _inverse), _modulus, out _);
+        var correction = Math.BigMul(unchecked(low * _modulusInverse), _modulus, out _);
 
         // Whether it borrows is chance; arithmetic costs less than a branch that is guessed wrong every other time.
         var borrow = high < correction ? 1UL : 0UL;
@@ -78,6 +78,6 @@ internal readonly struct MontgomeryArithmetic
         return power;
     }
 
-    private ulong Double(ulong residue) =>
+    private ulong DoubleResidue(ulong residue) =>
         unchecked(residue >= _modulus - residue ? residue - (_modulus - residue) : residue + residue);
 }

@@ -8,7 +8,7 @@ namespace Ordo.Workers.Core.Arithmetic;
 internal static class TrialDivision
 {
     /// <summary>Every number below that is prime when no prime from here divides it: 61 is the next one.</summary>
-    private const ulong ConclusiveLimit = 61 * 61;
+    private const ulong ConclusiveUpperBound = 61 * 61;
 
     private static readonly OddPrime[] OddPrimes = Array.ConvertAll<ulong, OddPrime>(
         [3, 5, 7, 11, 13, 17, 19, 23, 29, 31, 37, 41, 43, 47, 53, 59],
@@ -36,7 +36,7 @@ internal static class TrialDivision
             }
         }
 
-        return number < ConclusiveLimit ? number > 1 : null;
+        return number < ConclusiveUpperBound ? number > 1 : null;
     }
 
     /// <summary>Whether 2 or a prime up to 53 divides a number, which is greater than all of them.</summary>

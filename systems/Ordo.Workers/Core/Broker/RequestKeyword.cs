@@ -8,10 +8,10 @@ internal sealed record RequestKeyword
     private RequestKeyword(string text) => (Text, _bytes) = (text, MessageText.Encode(text));
 
     /// <summary>The word of the workers that know primes.</summary>
-    public static RequestKeyword IsPrime { get; } = new("isprime");
+    public static RequestKeyword IsPrimeKeyword { get; } = new("isprime");
 
     /// <summary>The word of the workers that know greatest common divisors.</summary>
-    public static RequestKeyword Gcd { get; } = new("gcd");
+    public static RequestKeyword GcdKeyword { get; } = new("gcd");
 
     public string Text { get; }
 
@@ -21,8 +21,8 @@ internal sealed record RequestKeyword
     /// The word that a line begins with, whatever stands behind it; null for a line that is for the other clients.
     /// </summary>
     public static RequestKeyword? MatchPrefix(ReadOnlySpan<byte> line) =>
-        line.StartsWith(IsPrime._bytes) ? IsPrime
-        : line.StartsWith(Gcd._bytes) ? Gcd
+        line.StartsWith(IsPrimeKeyword._bytes) ? IsPrimeKeyword
+        : line.StartsWith(GcdKeyword._bytes) ? GcdKeyword
         : null;
 
     public override string ToString() => Text;

@@ -20,8 +20,8 @@ internal static class WorkerRequestHandler
 
         return tokens switch
         {
-            [_, var number] when keyword == RequestKeyword.IsPrime => HandleIsPrime(number, shouldStop),
-            [_, var left, var right] when keyword == RequestKeyword.Gcd => HandleGcd(left, right),
+            [_, var number] when keyword == RequestKeyword.IsPrimeKeyword => HandleIsPrime(number, shouldStop),
+            [_, var left, var right] when keyword == RequestKeyword.GcdKeyword => HandleGcd(left, right),
             _ => null,
         };
     }

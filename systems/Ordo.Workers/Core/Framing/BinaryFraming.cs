@@ -9,9 +9,9 @@ internal sealed class BinaryFraming : IRequestFraming
 {
     private const int RequestSize = sizeof(uint);
 
-    private readonly byte[] _pending = new byte[RequestSize];
+    private readonly byte[] _pendingBytes = new byte[RequestSize];
     private readonly Queue<PrimeRequest> _requests = new();
-    private int _length;
+    private int _pendingLength;
 
     public Instant Deadline => Instant.DistantFuture;
 
@@ -19,11 +19,11 @@ internal sealed class BinaryFraming : IRequestFraming
     {
         foreach (var value in bytes)
         {
-            _pending[_length++] = value;
-            if (_length == RequestSize)
+            _pendingBytes[_pendingLength++] = value;
+            if (_pendingLength == RequestSize)
             {
-                _requests.Enqueue(new PrimeRequest(BinaryPrimitives.ReadUInt32BigEndian(_pending)));
-                _length = 0;
+                _requests.Enqueue(new PrimeRequest(BinaryPrimitives.ReadUInt32BigEndian(_pendingBytes)));
+                _pendingLength = 0;
             }
         }
     }
@@ -35,12 +35,12 @@ internal sealed class BinaryFraming : IRequestFraming
 
     public void CompleteInput()
     {
-        if (_length > 0)
+        if (_pendingLength > 0)
         {
             _requests.Enqueue(PrimeRequest.Invalid);
-            _length = 0;
+            _pendingLength = 0;
         }
     }
 
-    public bool TryDequeue([NotNullWhen(true)] out PrimeRequest? request) => _requests.TryDequeue(out request);
+    public bool TryDequeueRequest([NotNullWhen(true)] out PrimeRequest? request) => _requests.TryDequeue(out request);
 }

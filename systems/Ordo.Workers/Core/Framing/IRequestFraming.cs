@@ -21,7 +21,7 @@ internal interface IRequestFraming
     /// <summary>Takes notice of the end: nothing more will come.</summary>
     void CompleteInput();
 
-    bool TryDequeue([NotNullWhen(true)] out PrimeRequest? request);
+    bool TryDequeueRequest([NotNullWhen(true)] out PrimeRequest? request);
 }
 
 /// <summary>What a client asks about.</summary>

@@ -16,7 +16,7 @@ internal static class PrimeResponseWriter
     /// <summary>
     /// The most bytes of an answer: a number of 64 bit with its sign, a space, the longer text, and a new line.
     /// </summary>
-    public const int MaxLength = 20 + 1 + 12 + 1;
+    public const int MaxResponseLength = 20 + 1 + 12 + 1;
 
     /// <summary>The answer for a prime, without the number.</summary>
     public static ReadOnlySpan<byte> PrimeText => "is prime"u8;
@@ -48,7 +48,7 @@ internal static class PrimeResponseWriter
     {
         if (includeNumber)
         {
-            number.TryFormat(output.GetSpan(MaxLength), out var length);
+            number.TryFormat(output.GetSpan(MaxResponseLength), out var length);
             output.Advance(length);
             output.Write(" "u8);
         }

@@ -19,15 +19,15 @@ internal sealed class TextFraming : IRequestFraming
     /// <summary>
     /// The most bytes of a number: 20 hold any of 64 bit with its sign, the others are for zeros in front.
     /// </summary>
-    public const int MaxLength = 64;
+    public const int MaxTokenLength = 64;
 
-    private readonly byte[] _pending = new byte[MaxLength];
+    private readonly byte[] _pendingBytes = new byte[MaxTokenLength];
     private readonly Queue<PrimeRequest> _requests = new();
-    private int _length;
+    private int _pendingLength;
     private bool _isTooLong;
     private Instant _lastReceivedAt;
 
-    public Instant Deadline => _length > 0 ? _lastReceivedAt + IdleTimeout : Instant.DistantFuture;
+    public Instant Deadline => _pendingLength > 0 ? _lastReceivedAt + IdleTimeout : Instant.DistantFuture;
 
     public void Receive(ReadOnlySpan<byte> bytes, Instant now)
     {
@@ -38,9 +38,9 @@ internal sealed class TextFraming : IRequestFraming
             {
                 CompleteInput();
             }
-            else if (_length < MaxLength)
+            else if (_pendingLength < MaxTokenLength)
             {
-                _pending[_length++] = character;
+                _pendingBytes[_pendingLength++] = character;
             }
             else
             {
@@ -59,20 +59,20 @@ internal sealed class TextFraming : IRequestFraming
 
     public void CompleteInput()
     {
-        if (_length == 0)
+        if (_pendingLength == 0)
         {
             return;
         }
 
         _requests.Enqueue(
-            !_isTooLong && IntegerParser.TryParse(_pending.AsSpan(0, _length), out var number)
+            !_isTooLong && IntegerParser.TryParse(_pendingBytes.AsSpan(0, _pendingLength), out var number)
                 ? new PrimeRequest(number)
                 : PrimeRequest.Invalid
         );
-        (_length, _isTooLong) = (0, false);
+        (_pendingLength, _isTooLong) = (0, false);
     }
 
-    public bool TryDequeue([NotNullWhen(true)] out PrimeRequest? request) => _requests.TryDequeue(out request);
+    public bool TryDequeueRequest([NotNullWhen(true)] out PrimeRequest? request) => _requests.TryDequeue(out request);
 
     private static bool IsWhiteSpace(byte character) => character is (byte)' ' or (>= (byte)'\t' and <= (byte)'\r');
 }

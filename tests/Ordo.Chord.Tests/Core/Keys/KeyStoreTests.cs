@@ -22,7 +22,7 @@ public sealed class KeyStoreTests
         from counter in Gen.Choose(1, 5)
         from operationId in Gen.Choose(1, 3)
         select new StoreEntry(
-            new EntryName(FourBitSpace.FromNumber(id), key),
+            new EntryName(FourBitSpace.NumberToId(id), key),
             text,
             new EntryVersion((ulong)counter, (ulong)operationId),
             []
@@ -36,7 +36,7 @@ public sealed class KeyStoreTests
                 var model = new Dictionary<EntryName, StoreEntry>();
                 foreach (var entry in entries)
                 {
-                    var newerEntry = store.Merge(entry, default);
+                    var newerEntry = store.MergeEntry(entry, default);
                     var isStale = model.TryGetValue(entry.Name, out var existing) && existing.Version >= entry.Version;
                     Assert.Equal(isStale && existing!.Version > entry.Version, newerEntry is not null);
                     if (!isStale)
@@ -52,7 +52,7 @@ public sealed class KeyStoreTests
                 {
                     for (var to = 0; to < 16; to++)
                     {
-                        var (start, end) = (FourBitSpace.FromNumber(from), FourBitSpace.FromNumber(to));
+                        var (start, end) = (FourBitSpace.NumberToId(from), FourBitSpace.NumberToId(to));
                         var expected = model
                             .Values.Where(entry => entry.Name.KeyId.IsInRange(start, end))
                             .OrderBy(entry => GetClockwiseOffset(entry.Name.KeyId, start))
@@ -73,9 +73,9 @@ public sealed class KeyStoreTests
                 // Two different states with the same version do not exist.
                 var unique = entries.DistinctBy(entry => (entry.Name, entry.Version)).ToList();
                 var (forwardStore, reverseStore) = (new KeyStore(Retention), new KeyStore(Retention));
-                unique.ForEach(entry => forwardStore.Merge(entry, default));
+                unique.ForEach(entry => forwardStore.MergeEntry(entry, default));
                 unique.Reverse();
-                unique.ForEach(entry => reverseStore.Merge(entry, default));
+                unique.ForEach(entry => reverseStore.MergeEntry(entry, default));
                 Assert.Equal(
                     forwardStore.GetAll().Select(entry => (entry.Name, entry.Text, entry.Version)),
                     reverseStore.GetAll().Select(entry => (entry.Name, entry.Text, entry.Version))
@@ -95,14 +95,14 @@ public sealed class KeyStoreTests
     {
         var store = new KeyStore(Retention);
         var forged = new StoreEntry(
-            new EntryName(FourBitSpace.FromNumber(3), "k"),
+            new EntryName(FourBitSpace.NumberToId(3), "k"),
             "forged",
             new EntryVersion(counter, 9),
             []
         );
-        store.Merge(forged, default);
+        store.MergeEntry(forged, default);
         Assert.Null(
-            store.Merge(
+            store.MergeEntry(
                 StoreEntry.CreateNextVersion(forged, forged.Name, "next", operationId: 1, maxPurgedCounter: 0),
                 default
             )
@@ -113,18 +113,18 @@ public sealed class KeyStoreTests
     [Fact]
     public void Tombstones_expire_together_on_all_replicas_and_versions_keep_increasing()
     {
-        var name = new EntryName(FourBitSpace.FromNumber(3), "k");
+        var name = new EntryName(FourBitSpace.NumberToId(3), "k");
         var (owner, replica) = (new KeyStore(Retention), new KeyStore(Retention));
         var tombstone = StoreEntry.CreateNextVersion(
-            StoreEntry.CreateNextVersion(null, name, "x", 7, owner.MaxPurgedCounter),
+            StoreEntry.CreateNextVersion(null, name, "x", 7, owner.MaxPurgedVersionCounter),
             name,
             null,
             8,
-            owner.MaxPurgedCounter
+            owner.MaxPurgedVersionCounter
         );
-        owner.Merge(tombstone, default);
+        owner.MergeEntry(tombstone, default);
         var later = default(Instant) + TimeSpan.FromMinutes(50);
-        replica.Merge(owner.WithTombstoneAge(owner.Find(name)!, later), later);
+        replica.MergeEntry(owner.WithTombstoneAge(owner.Find(name)!, later), later);
         Assert.Equal(1, replica.Count);
 
         var end = default(Instant) + Retention;
@@ -132,7 +132,7 @@ public sealed class KeyStoreTests
         replica.PurgeTombstones(end);
         Assert.Equal((0, 0), (owner.Count, replica.Count));
         Assert.True(
-            StoreEntry.CreateNextVersion(null, name, "y", 9, owner.MaxPurgedCounter).Version > tombstone.Version
+            StoreEntry.CreateNextVersion(null, name, "y", 9, owner.MaxPurgedVersionCounter).Version > tombstone.Version
         );
     }
 

@@ -22,7 +22,7 @@ public sealed class RangeSyncTests
             {
                 if (node != nodes[i % 2] || i >= 5)
                 {
-                    node.Machine.Store.Merge(entry, default);
+                    node.ChordNode.Store.MergeEntry(entry, default);
                 }
             }
         }
@@ -44,7 +44,7 @@ public sealed class RangeSyncTests
             };
         };
         ring.World.RunFor(TimeSpan.FromSeconds(1.5));
-        Assert.All(nodes, node => Assert.Equal(10_000, node.Machine.Store.LiveKeyCount));
+        Assert.All(nodes, node => Assert.Equal(10_000, node.ChordNode.Store.LiveKeyCount));
         Assert.Equal(5, transferredCount);
         Assert.InRange(digestCount, 1, 2_000);
     }
@@ -56,7 +56,7 @@ public sealed class RangeSyncTests
         var node = ring.CreateNodes(1)[0];
         for (var i = 0; i < 5_000; i++)
         {
-            node.Machine.Store.Merge(
+            node.ChordNode.Store.MergeEntry(
                 StoreEntry.CreateNextVersion(
                     null,
                     new EntryName(IdSpace.Sha1.HashKey($"{i}"), $"{i}"),
@@ -74,9 +74,9 @@ public sealed class RangeSyncTests
                 largestMessageBytes,
                 envelope.Message is StoreRequest storeRequest ? storeRequest.Entries.Sum(entry => entry.Size) : 0
             );
-        var joiner = ring.Join(node);
+        var joiner = ring.JoinNode(node);
         ring.RunUntilStable();
-        Assert.Equal((5_000, 5_000), (node.Machine.Store.LiveKeyCount, joiner.Machine.Store.LiveKeyCount));
+        Assert.Equal((5_000, 5_000), (node.ChordNode.Store.LiveKeyCount, joiner.ChordNode.Store.LiveKeyCount));
         Assert.InRange(largestMessageBytes, 1, RangeSync.MaxBytesPerMessage);
     }
 }

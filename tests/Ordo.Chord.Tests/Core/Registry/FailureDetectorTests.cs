@@ -14,7 +14,7 @@ public sealed class FailureDetectorTests
     private RegistryTable _table = RegistryTableTests.CreateTable(5, 2);
     private Instant _now = new(5_000_000);
 
-    public FailureDetectorTests() => _detector.UpdateTable(_table, _now);
+    public FailureDetectorTests() => _detector.UpdateRegistryTable(_table, _now);
 
     private RegisteredNode Node => _table.Find(24)!;
 
@@ -34,8 +34,8 @@ public sealed class FailureDetectorTests
     public void Node_is_dead_after_two_consecutive_connection_failures()
     {
         ProbeSuccessfully();
-        Assert.Null(Probe(ConnectionFailed));
-        Assert.NotNull(Probe(ConnectionFailed));
+        Assert.Null(RunProbe(ConnectionFailed));
+        Assert.NotNull(RunProbe(ConnectionFailed));
     }
 
     [Fact]
@@ -44,7 +44,7 @@ public sealed class FailureDetectorTests
         for (var i = 0; i < 10; i++)
         {
             ProbeSuccessfully();
-            Assert.Null(Probe(ConnectionFailed));
+            Assert.Null(RunProbe(ConnectionFailed));
         }
     }
 
@@ -64,29 +64,29 @@ public sealed class FailureDetectorTests
     {
         for (var i = 0; i < 9; i++)
         {
-            Assert.Null(Probe(ConnectionFailed));
+            Assert.Null(RunProbe(ConnectionFailed));
             AdvanceTime(1);
         }
 
         AdvanceTime(1);
-        Assert.NotNull(Probe(ConnectionFailed));
+        Assert.NotNull(RunProbe(ConnectionFailed));
     }
 
     [Fact]
     public void Node_is_dead_after_two_consecutive_timeouts()
     {
         ProbeSuccessfully();
-        Assert.Null(Probe(TimedOut, seconds: 2));
+        Assert.Null(RunProbe(TimedOut, seconds: 2));
         ProbeSuccessfully();
-        Assert.Null(Probe(TimedOut, seconds: 2));
-        Assert.Equal("it does not answer", Probe(TimedOut, seconds: 2));
+        Assert.Null(RunProbe(TimedOut, seconds: 2));
+        Assert.Equal("it does not answer", RunProbe(TimedOut, seconds: 2));
     }
 
     [Fact]
     public void Timeout_during_a_local_process_pause_is_ignored()
     {
         ProbeSuccessfully();
-        Assert.Null(Probe(TimedOut, seconds: 2));
+        Assert.Null(RunProbe(TimedOut, seconds: 2));
         AdvanceTime(0.1);
         Assert.Contains(24, StartDueProbes());
         AdvanceTime(60);
@@ -97,9 +97,9 @@ public sealed class FailureDetectorTests
     public void Error_response_counts_as_alive()
     {
         ProbeSuccessfully();
-        Assert.Null(Probe(ConnectionFailed));
-        Assert.Null(Probe(new ProbeOutcome.RespondedWithoutId()));
-        Assert.Null(Probe(ConnectionFailed));
+        Assert.Null(RunProbe(ConnectionFailed));
+        Assert.Null(RunProbe(new ProbeOutcome.RespondedWithoutId()));
+        Assert.Null(RunProbe(ConnectionFailed));
     }
 
     [Fact]
@@ -110,18 +110,18 @@ public sealed class FailureDetectorTests
             Node.Address,
             out var newNode
         );
-        _detector.UpdateTable(_table, _now);
-        Assert.Equal($"the node at its address is {newNode.Id} now", Probe(new ProbeOutcome.Identified(newNode.Id)));
+        _detector.UpdateRegistryTable(_table, _now);
+        Assert.Equal($"the node at its address is {newNode.Id} now", RunProbe(new ProbeOutcome.Identified(newNode.Id)));
     }
 
     [Fact]
     public void Unexpected_ID_is_tolerated_for_two_seconds()
     {
-        Assert.Null(Probe(new ProbeOutcome.Identified(0)));
+        Assert.Null(RunProbe(new ProbeOutcome.Identified(0)));
         AdvanceTime(1);
-        Assert.Null(Probe(new ProbeOutcome.Identified(26)));
+        Assert.Null(RunProbe(new ProbeOutcome.Identified(26)));
         AdvanceTime(1.1);
-        Assert.Equal("the node at its address is 0 now", Probe(new ProbeOutcome.Identified(0)));
+        Assert.Equal("the node at its address is 0 now", RunProbe(new ProbeOutcome.Identified(0)));
     }
 
     [Fact]
@@ -130,7 +130,7 @@ public sealed class FailureDetectorTests
         var removedNode = Node;
         StartDueProbes();
         _table = _table.WithoutNode(24)!;
-        _detector.UpdateTable(_table, _now);
+        _detector.UpdateRegistryTable(_table, _now);
         Assert.Null(_detector.CompleteProbe(removedNode, ConnectionFailed, _now));
         Assert.Empty(StartDueProbes());
     }
@@ -140,13 +140,13 @@ public sealed class FailureDetectorTests
     {
         var detector = new FailureDetector(Options with { MaxConcurrentProbes = 3 });
         var table = RegistryTableTests.CreateTable(5, 10);
-        detector.UpdateTable(table, _now);
+        detector.UpdateRegistryTable(table, _now);
         var probes = detector.StartDueProbes(_now);
         Assert.Equal(3, probes.Count);
         Assert.Empty(detector.StartDueProbes(_now));
         detector.CompleteProbe(probes[0], new ProbeOutcome.Identified(probes[0].Id), _now);
         Assert.Single(detector.StartDueProbes(_now));
-        detector.UpdateTable(table.WithoutNode(probes[1].Id)!, _now);
+        detector.UpdateRegistryTable(table.WithoutNode(probes[1].Id)!, _now);
         Assert.Single(detector.StartDueProbes(_now));
     }
 
@@ -156,12 +156,12 @@ public sealed class FailureDetectorTests
 
     private string? CompleteProbe(ProbeOutcome outcome) => _detector.CompleteProbe(Node, outcome, _now);
 
-    private void ProbeSuccessfully() => Assert.Null(Probe(new ProbeOutcome.Identified(24)));
+    private void ProbeSuccessfully() => Assert.Null(RunProbe(new ProbeOutcome.Identified(24)));
 
     /// <summary>
     /// Waits for the node's turn, within the time in which a process does not count as standing still.
     /// </summary>
-    private string? Probe(ProbeOutcome outcome, double seconds = 0)
+    private string? RunProbe(ProbeOutcome outcome, double seconds = 0)
     {
         while (!StartDueProbes().Contains(24))
         {

@@ -16,8 +16,8 @@ public sealed class RegistryTableCodecTests
         Assert.Null(error);
         Assert.NotNull(decoded);
         Assert.Equal(
-            (table.Bits, table.Version, table.IdGeneratorPosition),
-            (decoded.Bits, decoded.Version, decoded.IdGeneratorPosition)
+            (table.IdBits, table.Version, table.IdGeneratorPosition),
+            (decoded.IdBits, decoded.Version, decoded.IdGeneratorPosition)
         );
         Assert.Equal(table.Nodes, decoded.Nodes);
     }

@@ -116,7 +116,7 @@ public sealed class RegistryTableTests
 
     private static RegisteredNode FindNearestNode(RegistryTable table, int id, int direction)
     {
-        var size = 1 << table.Bits;
+        var size = 1 << table.IdBits;
         while (table.Find(((id % size) + size) % size) is null)
         {
             id += direction;

@@ -12,7 +12,7 @@ public sealed class DepartureTests
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(1);
 
     private static IEnumerable<ulong> Seeds =>
-        TestSeed.GetSeeds(TestRun.ChooseRounds(defaultTier: 20, higherTiers: 200), variableCount: 0);
+        TestSeed.GetSeeds(TestRun.ChooseRoundCountByTier(defaultTier: 20, higherTiers: 200), variableCount: 0);
 
     [Theory]
     [InlineData(1, 1)]
@@ -26,7 +26,7 @@ public sealed class DepartureTests
             var ring = new SimulatedRingHarness(new ChordOptions(IdSpace.Sha1) { ReplicationFactor = replicas }, seed);
             var existingNodes = ring.CreateNodes(oldNodeCount);
             var keys = ring.SaveKeys(existingNodes[0], 20);
-            var joiner = ring.Join(existingNodes[0], IdSpace.Sha1.HashKey($"joiner {seed}"));
+            var joiner = ring.JoinNode(existingNodes[0], IdSpace.Sha1.HashKey($"joiner {seed}"));
             Assert.True(ring.World.RunUntil(() => joiner.IsOnRing, Timeout, PollInterval));
             ring.World.RunFor(TimeSpan.FromMilliseconds(ring.World.Random.Next(10)));
 
@@ -34,10 +34,10 @@ public sealed class DepartureTests
 
             ring.RunUntilStable();
             Assert.True(
-                joiner.Machine.Store.LiveKeyCount == keys.Count,
-                $"seed {seed}: {joiner.Machine.Store.LiveKeyCount} keys are left"
+                joiner.ChordNode.Store.LiveKeyCount == keys.Count,
+                $"seed {seed}: {joiner.ChordNode.Store.LiveKeyCount} keys are left"
             );
-            Assert.All(existingNodes, node => Assert.Null(node.Machine.LeaveError));
+            Assert.All(existingNodes, node => Assert.Null(node.ChordNode.LeaveError));
             ring.AssertAllKeysReadable(joiner, keys);
         }
     }
@@ -64,8 +64,8 @@ public sealed class DepartureTests
             nodes.ForEach(registry.Deregister);
             ring.RunUntilStable();
             Assert.True(
-                survivor.Machine.Store.LiveKeyCount == keys.Count,
-                $"seed {seed}: {survivor.Machine.Store.LiveKeyCount} keys are left"
+                survivor.ChordNode.Store.LiveKeyCount == keys.Count,
+                $"seed {seed}: {survivor.ChordNode.Store.LiveKeyCount} keys are left"
             );
         }
     }
@@ -85,11 +85,11 @@ public sealed class DepartureTests
 
             LeaveTogether(ring, nodes);
 
-            Assert.True(nodes.TrueForAll(node => node.Machine.LeaveError is null), $"seed {seed}");
+            Assert.True(nodes.TrueForAll(node => node.ChordNode.LeaveError is null), $"seed {seed}");
             Assert.True(ring.World.Now - start < TimeSpan.FromSeconds(2), $"seed {seed}: {ring.World.Now - start}");
             Assert.Equal(
                 keys.Count,
-                Assert.Single(nodes, node => node.Machine.Range.IsWholeRing).Machine.Store.LiveKeyCount
+                Assert.Single(nodes, node => node.ChordNode.OwnedRange.IsWholeRing).ChordNode.Store.LiveKeyCount
             );
         }
     }
@@ -97,7 +97,7 @@ public sealed class DepartureTests
     [Theory]
     [InlineData(0)]
     [InlineData(20)]
-    public void A_node_that_is_cut_off_reports_that_its_keys_were_not_handed_over(int secondsBeforeLeaving)
+    public void Partitioned_node_reports_a_failed_key_handover(int secondsBeforeLeaving)
     {
         var ring = new SimulatedRingHarness();
         var nodes = ring.CreateNodes(3);
@@ -107,7 +107,7 @@ public sealed class DepartureTests
 
         LeaveTogether(ring, [nodes[0]]);
 
-        Assert.Equal("no other node was reachable after 10 s", nodes[0].Machine.LeaveError);
+        Assert.Equal("no other node was reachable after 10 s", nodes[0].ChordNode.LeaveError);
     }
 
     [Theory]
@@ -115,10 +115,7 @@ public sealed class DepartureTests
     [InlineData(2, 20)]
     [InlineData(4, 0)]
     [InlineData(4, 20)]
-    public void The_last_node_of_a_group_that_is_cut_off_reports_that_its_keys_were_not_handed_over(
-        int groupSize,
-        int secondsBeforeLeaving
-    )
+    public void Last_node_of_a_partitioned_group_reports_a_failed_key_handover(int groupSize, int secondsBeforeLeaving)
     {
         var ring = new SimulatedRingHarness(new ChordOptions(IdSpace.Sha1) { ReplicationFactor = 1 });
         var nodes = StableRingBuilder.Build(ring.World, hosts: 6).ToList();
@@ -129,7 +126,7 @@ public sealed class DepartureTests
 
         LeaveTogether(ring, group);
 
-        Assert.Contains(group, node => node.Machine.LeaveError == "no other node was reachable after 10 s");
+        Assert.Contains(group, node => node.ChordNode.LeaveError == "no other node was reachable after 10 s");
     }
 
     [Theory]
@@ -143,18 +140,18 @@ public sealed class DepartureTests
         var group = nodes[..groupSize];
         group.ForEach(node => node.Host.PartitionSide = 1);
         ring.World.RunFor(TimeSpan.FromSeconds(20));
-        Assert.Equal(group[0].Self, group[^1].Machine.Table.Successor);
+        Assert.Equal(group[0].Self, group[^1].ChordNode.RoutingTable.Successor);
         ring.World.HealPartition();
 
         LeaveTogether(ring, group);
 
-        Assert.All(group, node => Assert.Null(node.Machine.LeaveError));
+        Assert.All(group, node => Assert.Null(node.ChordNode.LeaveError));
         ring.RunUntilStable();
         ring.AssertAllKeysReadable(nodes[^1], keys);
     }
 
     [Fact]
-    public void A_leaving_node_finds_a_host_that_only_an_earlier_leaver_knew()
+    public void Leaving_node_finds_a_successor_via_addresses_from_a_departed_node()
     {
         // With one successor and no fingers, each node knows only its two neighbors.
         var options = new ChordOptions(IdSpace.Sha1)
@@ -168,48 +165,51 @@ public sealed class DepartureTests
         for (var i = 0; i < nodes.Count; i++)
         {
             var (predecessor, successor) = (nodes[(i + 3) % 4].Self, nodes[(i + 1) % 4].Self);
-            nodes[i].Execute((machine, now) => machine.InitializeRoutingTable(now, predecessor, [successor], []));
+            nodes[i]
+                .InvokeAndDrainOutbox(
+                    (machine, now) => machine.InitializeRoutingTable(now, predecessor, [successor], [])
+                );
         }
 
         var (survivor, first, second, crashed) = (nodes[0], nodes[1], nodes[2], nodes[3]);
         ring.SaveKeys(survivor, 50);
-        var expectedKeys = 50 - crashed.Machine.Store.LiveKeyCount;
+        var expectedKeys = 50 - crashed.ChordNode.Store.LiveKeyCount;
         survivor.Host.PartitionSide = 1;
-        ring.World.Kill(crashed.Host, resetsConnections: true);
+        ring.World.KillHost(crashed.Host, resetsConnections: true);
         ring.World.RunFor(TimeSpan.FromSeconds(20));
         LeaveTogether(ring, [first]);
         ring.World.HealPartition();
 
         LeaveTogether(ring, [second]);
 
-        Assert.Null(second.Machine.LeaveError);
-        Assert.Equal(expectedKeys, survivor.Machine.Store.LiveKeyCount);
+        Assert.Null(second.ChordNode.LeaveError);
+        Assert.Equal(expectedKeys, survivor.ChordNode.Store.LiveKeyCount);
     }
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_join_does_not_make_a_node_that_is_cut_off_the_last_one(bool joinsInOwnRange)
+    public void Partitioned_node_does_not_leave_as_the_last_node_after_a_join(bool joinsInOwnRange)
     {
         var ring = new SimulatedRingHarness();
         var nodes = StableRingBuilder.Build(ring.World, hosts: 2);
         ring.SaveKeys(nodes[0], 20);
         nodes[1].Host.PartitionSide = 1;
         ring.World.RunFor(TimeSpan.FromSeconds(10));
-        var joiner = ring.Join(nodes[0], nodes[joinsInOwnRange ? 0 : 1].Self.Id - RingId.PowerOfTwo(0));
+        var joiner = ring.JoinNode(nodes[0], nodes[joinsInOwnRange ? 0 : 1].Self.Id - RingId.PowerOfTwo(0));
         ring.World.RunFor(TimeSpan.FromSeconds(10));
         Assert.True(joiner.IsOnRing);
 
         LeaveTogether(ring, [nodes[0]]);
         LeaveTogether(ring, [joiner]);
 
-        Assert.Equal("no other node was reachable after 10 s", joiner.Machine.LeaveError);
+        Assert.Equal("no other node was reachable after 10 s", joiner.ChordNode.LeaveError);
     }
 
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public void No_node_is_the_last_one_while_a_node_that_was_joining_is_cut_off(int oldNodeCount)
+    public void No_node_leaves_as_the_last_node_while_a_joining_node_is_partitioned(int oldNodeCount)
     {
         var ring = new SimulatedRingHarness();
         var existingNodes = ring.CreateNodes(oldNodeCount);
@@ -229,7 +229,7 @@ public sealed class DepartureTests
 
         LeaveTogether(ring, existingNodes);
 
-        Assert.Contains(existingNodes, node => node.Machine.LeaveError == "no other node was reachable after 10 s");
+        Assert.Contains(existingNodes, node => node.ChordNode.LeaveError == "no other node was reachable after 10 s");
     }
 
     [Fact]
@@ -248,16 +248,16 @@ public sealed class DepartureTests
         var ring = new SimulatedRingHarness();
         var nodes = ring.CreateNodes(4);
         ring.SaveKeys(nodes[0], 20);
-        ring.World.Kill(nodes[3].Host, resetsConnections: true);
+        ring.World.KillHost(nodes[3].Host, resetsConnections: true);
         ring.World.RunFor(TimeSpan.FromSeconds(65));
 
         LeaveTogether(ring, nodes[..3]);
 
-        Assert.All(nodes, node => Assert.Null(node.Machine.LeaveError));
+        Assert.All(nodes, node => Assert.Null(node.ChordNode.LeaveError));
     }
 
     [Fact]
-    public void A_node_that_is_cut_off_briefly_hands_over_its_keys_afterward()
+    public void Briefly_partitioned_node_hands_over_its_keys_after_the_partition_heals()
     {
         var ring = new SimulatedRingHarness(new ChordOptions(IdSpace.Sha1) { ReplicationFactor = 1 });
         var nodes = ring.CreateNodes(3);
@@ -267,7 +267,7 @@ public sealed class DepartureTests
 
         LeaveTogether(ring, [nodes[0]]);
 
-        Assert.Null(nodes[0].Machine.LeaveError);
+        Assert.Null(nodes[0].ChordNode.LeaveError);
         ring.RunUntilStable();
         ring.AssertAllKeysReadable(nodes[1], keys);
     }
@@ -287,14 +287,14 @@ public sealed class DepartureTests
                 .First(candidate => ring.FindOwner(candidate) == node);
             Assert.Equal(
                 OutcomeKind.Success,
-                ring.Execute(node, OperationKind.PutIfAbsent, key, new string('x', 6_000)).Kind
+                ring.ExecuteOperation(node, OperationKind.PutIfAbsent, key, new string('x', 6_000)).Kind
             );
         }
 
         LeaveTogether(ring, [nodes[0]]);
 
-        Assert.NotNull(nodes[0].Machine.LeaveError);
-        Assert.Contains(nodes[1].Self.Address, nodes[0].Machine.LeaveError, StringComparison.Ordinal);
+        Assert.NotNull(nodes[0].ChordNode.LeaveError);
+        Assert.Contains(nodes[1].Self.Address, nodes[0].ChordNode.LeaveError, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -304,7 +304,7 @@ public sealed class DepartureTests
         var nodes = ring.CreateNodes(3);
         var keys = ring.SaveKeys(nodes[0], 50);
         var leaver = nodes[0];
-        var request = new FetchRangeRequest(1, leaver.Machine.Range.Start, leaver.Self.Id, null);
+        var request = new FetchRangeRequest(1, leaver.ChordNode.OwnedRange.Start, leaver.Self.Id, null);
         var envelope = new Envelope(NodeRef.FromAddress("10.9.9.9:1"), leaver.Self, request);
         leaver.Receive(envelope);
         for (var second = 1; second < 15; second++)
@@ -314,7 +314,7 @@ public sealed class DepartureTests
 
         LeaveTogether(ring, [leaver]);
 
-        Assert.Null(leaver.Machine.LeaveError);
+        Assert.Null(leaver.ChordNode.LeaveError);
         ring.RunUntilStable();
         ring.AssertAllKeysReadable(nodes[1], keys);
     }
@@ -327,11 +327,11 @@ public sealed class DepartureTests
         var allHaveLeft = ring.World.RunUntil(
             () =>
             {
-                foreach (var node in running.FindAll(node => node.Machine.State == NodeState.Left))
+                foreach (var node in running.FindAll(node => node.ChordNode.State == NodeState.Left))
                 {
                     running.Remove(node);
                     ring.World.Events.ScheduleAfter(TimeSpan.FromMilliseconds(10), () =>
-                        ring.World.Kill(node.Host, resetsConnections: true)
+                        ring.World.KillHost(node.Host, resetsConnections: true)
                     );
                 }
 

@@ -29,7 +29,7 @@ public sealed class OperationTests
         ];
         for (var i = 0; i < script.Length; i++)
         {
-            var outcome = ring.Execute(nodes[i % 5], script[i].Kind, "some key", script[i].Text);
+            var outcome = ring.ExecuteOperation(nodes[i % 5], script[i].Kind, "some key", script[i].Text);
             Assert.Equal((i, script[i].Outcome, script[i].ExpectedText), (i, outcome.Kind, outcome.Text));
             Assert.Equal(ring.FindOwner("some key").Self, outcome.Owner);
             Assert.Equal((nodes[i % 5].Self, outcome.Owner), (outcome.Path[0], outcome.Path[^1]));
@@ -45,22 +45,22 @@ public sealed class OperationTests
         ring.World.Network.OnSent = envelope => sent = envelope.Message as Operation ?? sent;
         var owner = ring.FindOwner("k");
         var client = nodes.Find(node => node != owner)!;
-        Assert.Equal(OutcomeKind.Success, ring.Execute(client, OperationKind.Put, "k", "first").Kind);
+        Assert.Equal(OutcomeKind.Success, ring.ExecuteOperation(client, OperationKind.Put, "k", "first").Kind);
         var first = sent!;
-        Assert.Equal(OutcomeKind.Success, ring.Execute(client, OperationKind.Put, "k", "second").Kind);
+        Assert.Equal(OutcomeKind.Success, ring.ExecuteOperation(client, OperationKind.Put, "k", "second").Kind);
 
         owner.Receive(new Envelope(client.Self, owner.Self, first with { IsRetry = true, IsAddressedToOwner = true }));
         ring.World.RunFor(TimeSpan.FromSeconds(1));
-        Assert.Equal("second", ring.Execute(client, OperationKind.Get, "k").Text);
+        Assert.Equal("second", ring.ExecuteOperation(client, OperationKind.Get, "k").Text);
 
-        ring.World.Kill(owner.Host, resetsConnections: true);
+        ring.World.KillHost(owner.Host, resetsConnections: true);
         ring.RunUntilStable();
         var newOwner = ring.FindOwner("k");
         newOwner.Receive(
             new Envelope(client.Self, newOwner.Self, first with { IsRetry = true, IsAddressedToOwner = true })
         );
         ring.World.RunFor(TimeSpan.FromSeconds(1));
-        Assert.Equal("second", ring.Execute(nodes.Find(node => node.IsAlive)!, OperationKind.Get, "k").Text);
+        Assert.Equal("second", ring.ExecuteOperation(nodes.Find(node => node.IsAlive)!, OperationKind.Get, "k").Text);
     }
 
     [Fact]
@@ -74,7 +74,7 @@ public sealed class OperationTests
             .First(candidate => ring.FindOwner(candidate) == nodes[1]);
         ring.World.Network.Profile = new NetworkProfile { LossChance = 1 };
         var start = ring.World.Now;
-        var outcome = ring.Execute(nodes[0], OperationKind.Put, key, "x");
+        var outcome = ring.ExecuteOperation(nodes[0], OperationKind.Put, key, "x");
         Assert.True(outcome.Kind is OutcomeKind.Unknown or OutcomeKind.Success, outcome.ToString());
         Assert.InRange((ring.World.Now - start).TotalSeconds, 0, 6);
     }
@@ -83,20 +83,33 @@ public sealed class OperationTests
     public void Rejects_operations_before_joining_and_oversized_keys_or_texts()
     {
         var ring = new SimulatedRingHarness();
-        Assert.Equal(OutcomeKind.Rejected, ring.Execute(ring.World.AddNode("10.9.9.9:1"), OperationKind.Get, "a").Kind);
+        Assert.Equal(
+            OutcomeKind.Rejected,
+            ring.ExecuteOperation(ring.World.AddNode("10.9.9.9:1"), OperationKind.Get, "a").Kind
+        );
         var node = ring.World.AddNode();
         node.CreateRing();
         Assert.Equal(
             OutcomeKind.Rejected,
-            ring.Execute(node, OperationKind.PutIfAbsent, new string('k', ChordOptions.MaxKeyBytes + 1), "").Kind
+            ring.ExecuteOperation(
+                node,
+                OperationKind.PutIfAbsent,
+                new string('k', ChordOptions.MaxKeyBytes + 1),
+                ""
+            ).Kind
         );
         Assert.Equal(
             OutcomeKind.Rejected,
-            ring.Execute(node, OperationKind.PutIfAbsent, "a", new string('t', ChordOptions.MaxTextBytes + 1)).Kind
+            ring.ExecuteOperation(
+                node,
+                OperationKind.PutIfAbsent,
+                "a",
+                new string('t', ChordOptions.MaxTextBytes + 1)
+            ).Kind
         );
         Assert.Equal(
             OutcomeKind.Success,
-            ring.Execute(node, OperationKind.PutIfAbsent, "", new string('t', ChordOptions.MaxTextBytes)).Kind
+            ring.ExecuteOperation(node, OperationKind.PutIfAbsent, "", new string('t', ChordOptions.MaxTextBytes)).Kind
         );
     }
 
@@ -107,9 +120,9 @@ public sealed class OperationTests
         var node = ring.CreateNodes(1)[0];
         Assert.Equal(
             OutcomeKind.Success,
-            ring.Execute(node, OperationKind.PutIfAbsent, "a", new string('x', 9_000)).Kind
+            ring.ExecuteOperation(node, OperationKind.PutIfAbsent, "a", new string('x', 9_000)).Kind
         );
-        var rejected = ring.Execute(node, OperationKind.PutIfAbsent, "b", new string('x', 2_000));
+        var rejected = ring.ExecuteOperation(node, OperationKind.PutIfAbsent, "b", new string('x', 2_000));
         Assert.Equal(OutcomeKind.Rejected, rejected.Kind);
         Assert.Contains("remove keys or add nodes", rejected.Error, StringComparison.Ordinal);
     }

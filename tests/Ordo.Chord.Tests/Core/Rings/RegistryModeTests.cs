@@ -20,7 +20,12 @@ public sealed class RegistryModeTests
     [InlineData(1500, false)]
     public void Slow_joiner_never_causes_a_false_not_found(int lagMs, bool receivesMessages)
     {
-        foreach (var seed in TestSeed.GetSeeds(TestRun.ChooseRounds(defaultTier: 2, higherTiers: 8), variableCount: 0))
+        foreach (
+            var seed in TestSeed.GetSeeds(
+                TestRun.ChooseRoundCountByTier(defaultTier: 2, higherTiers: 8),
+                variableCount: 0
+            )
+        )
         {
             var ring = new SimulatedRingHarness(
                 new ChordOptions(new IdSpace(16, KeyHashAlgorithm.Sha1)) { UsesRegistry = true },
@@ -54,7 +59,7 @@ public sealed class RegistryModeTests
                 {
                     foreach (var node in nodes)
                     {
-                        node.Submit(OperationKind.Get, key, null, outcome =>
+                        node.SubmitOperation(OperationKind.Get, key, null, outcome =>
                             violations.AddRange(
                                 outcome.Kind == OutcomeKind.NotFound
                                     ? [$"seed {seed}, {ring.World.Now}: '{key}' {outcome}"]
@@ -72,5 +77,5 @@ public sealed class RegistryModeTests
     }
 
     private static RingId CreateRandomId(ChordSimulationWorld world) =>
-        world.Options.IdSpace.FromNumber(world.Random.Next(1 << 16));
+        world.Options.IdSpace.NumberToId(world.Random.Next(1 << 16));
 }

@@ -15,8 +15,8 @@ public sealed class RingTests
     {
         var ring = new SimulatedRingHarness();
         var node = ring.CreateNodes(1)[0];
-        Assert.Equal(OutcomeKind.Success, ring.Execute(node, OperationKind.PutIfAbsent, "a", "1").Kind);
-        Assert.Equal("1", ring.Execute(node, OperationKind.Get, "a").Text);
+        Assert.Equal(OutcomeKind.Success, ring.ExecuteOperation(node, OperationKind.PutIfAbsent, "a", "1").Kind);
+        Assert.Equal("1", ring.ExecuteOperation(node, OperationKind.Get, "a").Text);
         var sent = ring.World.Network.SentCount;
         ring.World.RunFor(TimeSpan.FromMinutes(1));
         Assert.InRange(ring.World.Network.SentCount - sent, 0, 60);
@@ -30,12 +30,12 @@ public sealed class RingTests
         var keys = ring.SaveKeys(nodes[1], 20);
         Assert.Equal(
             (nodes[1].Self, nodes[1].Self),
-            (nodes[0].Machine.Table.Predecessor, nodes[0].Machine.Table.Successor)
+            (nodes[0].ChordNode.RoutingTable.Predecessor, nodes[0].ChordNode.RoutingTable.Successor)
         );
-        ring.World.Kill(nodes[0].Host, resetsConnections: false);
+        ring.World.KillHost(nodes[0].Host, resetsConnections: false);
         ring.RunUntilStable();
         ring.AssertAllKeysReadable(nodes[1], keys);
-        Assert.True(nodes[1].Machine.Table.IsAlone);
+        Assert.True(nodes[1].ChordNode.RoutingTable.IsAlone);
     }
 
     [Theory]
@@ -47,7 +47,7 @@ public sealed class RingTests
         var nodes = ring.CreateNodes(6);
         var keys = ring.SaveKeys(nodes[0], 300);
         ring.World.RunFor(TimeSpan.FromSeconds(20));
-        var before = ring.World.GetNodes().ToDictionary(node => node, node => node.Machine.Store.LiveKeyCount);
+        var before = ring.World.GetNodes().ToDictionary(node => node, node => node.ChordNode.Store.LiveKeyCount);
         var fetched = 0;
         var stored = 0;
         ring.World.Network.OnSent = envelope =>
@@ -55,21 +55,21 @@ public sealed class RingTests
             fetched += envelope.Message is FetchResponse page ? page.Entries.Count : 0;
             stored += envelope.Message is StoreRequest storeRequest ? storeRequest.Entries.Count : 0;
         };
-        var joiner = ring.Join(nodes[0]);
+        var joiner = ring.JoinNode(nodes[0]);
         ring.RunUntilStable();
         var view = new GlobalRingState(ring.World);
         var owned = keys.Count(key => view.FindOwner(IdSpace.Sha1.HashKey(key)) == joiner.Self);
         Assert.True(owned > 0, "the node has a range without keys: choose another seed");
-        Assert.Equal(300L * replicas, ring.World.GetNodes().Sum(node => node.Machine.Store.LiveKeyCount));
+        Assert.Equal(300L * replicas, ring.World.GetNodes().Sum(node => node.ChordNode.Store.LiveKeyCount));
 
         // Its own range comes from the node behind it, the copies that it holds come from their owners, and whoever
         // holds too many copies from now on offers each of them once to its owner.
-        var copies = (int)joiner.Machine.Store.LiveKeyCount - owned;
+        var copies = (int)joiner.ChordNode.Store.LiveKeyCount - owned;
         Assert.Equal(owned, fetched);
         Assert.Equal(copies + owned + copies, stored);
         if (replicas == 1)
         {
-            Assert.Equal(1, before.Count(node => node.Key.Machine.Store.LiveKeyCount != node.Value));
+            Assert.Equal(1, before.Count(node => node.Key.ChordNode.Store.LiveKeyCount != node.Value));
         }
 
         ring.AssertAllKeysReadable(joiner, keys);
@@ -88,16 +88,16 @@ public sealed class RingTests
             node.Leave();
             Assert.True(
                 ring.World.RunUntil(
-                    () => node.Machine.State == NodeState.Left,
+                    () => node.ChordNode.State == NodeState.Left,
                     TimeSpan.FromSeconds(5),
                     TimeSpan.FromMilliseconds(10)
                 )
             );
-            ring.World.Kill(node.Host, resetsConnections: true);
+            ring.World.KillHost(node.Host, resetsConnections: true);
             ring.AssertAllKeysReadable(nodes[0], keys);
         }
 
-        Assert.Equal(100, nodes[0].Machine.Store.LiveKeyCount);
+        Assert.Equal(100, nodes[0].ChordNode.Store.LiveKeyCount);
     }
 
     [Fact]
@@ -116,12 +116,12 @@ public sealed class RingTests
         leaving.ForEach(node => node.Leave());
         Assert.True(
             ring.World.RunUntil(
-                () => leaving.TrueForAll(node => node.Machine.State == NodeState.Left),
+                () => leaving.TrueForAll(node => node.ChordNode.State == NodeState.Left),
                 TimeSpan.FromSeconds(10),
                 TimeSpan.FromMilliseconds(10)
             )
         );
-        leaving.ForEach(node => ring.World.Kill(node.Host, resetsConnections: true));
+        leaving.ForEach(node => ring.World.KillHost(node.Host, resetsConnections: true));
         ring.RunUntilStable();
         ring.AssertAllKeysReadable(nodes[0], keys);
     }
@@ -136,10 +136,10 @@ public sealed class RingTests
         ring.SaveKeys(nodes[0], 1);
         var owner = ring.FindOwner("key 0");
         var client = nodes.Find(node => node != owner)!;
-        ring.World.Kill(owner.Host, refusesConnections);
+        ring.World.KillHost(owner.Host, refusesConnections);
         var start = ring.World.Now;
         ring.World.RunFor(TimeSpan.FromMilliseconds(refusesConnections ? 20 : 0));
-        var result = ring.Execute(client, OperationKind.Get, "key 0");
+        var result = ring.ExecuteOperation(client, OperationKind.Get, "key 0");
         Assert.Equal((OutcomeKind.Success, "text 0"), (result.Kind, result.Text));
         Assert.NotEqual(owner.Self, result.Owner);
         Assert.InRange((ring.World.Now - start).TotalMilliseconds, 0, timeoutMs);
@@ -152,7 +152,7 @@ public sealed class RingTests
         var nodes = ring.CreateNodes(6);
         var keys = ring.SaveKeys(nodes[0], 100);
         var (address, id) = (nodes[3].Self.Address, nodes[3].Self.Id);
-        ring.World.Kill(nodes[3].Host, resetsConnections: false);
+        ring.World.KillHost(nodes[3].Host, resetsConnections: false);
         var restarted = ring.World.AddNode(address, id);
         restarted.Join(NodeRef.FromAddress(nodes[0].Self.Address));
         ring.RunUntilStable();
@@ -164,9 +164,9 @@ public sealed class RingTests
     {
         var ring = new SimulatedRingHarness();
         var nodes = ring.CreateNodes(3);
-        var second = ring.Join(nodes[0], nodes[1].Self.Id);
+        var second = ring.JoinNode(nodes[0], nodes[1].Self.Id);
         ring.World.RunFor(TimeSpan.FromSeconds(3));
-        Assert.Contains("is taken by " + nodes[1].Self.Address, second.Machine.JoinError, StringComparison.Ordinal);
+        Assert.Contains("is taken by " + nodes[1].Self.Address, second.ChordNode.JoinError, StringComparison.Ordinal);
         Assert.False(second.IsOnRing);
     }
 
@@ -182,11 +182,11 @@ public sealed class RingTests
         }
 
         ring.World.RunFor(TimeSpan.FromSeconds(15));
-        Assert.Equal(OutcomeKind.Success, ring.Execute(nodes[0], OperationKind.Put, "only here", "x").Kind);
+        Assert.Equal(OutcomeKind.Success, ring.ExecuteOperation(nodes[0], OperationKind.Put, "only here", "x").Kind);
         ring.World.HealPartition();
         ring.RunUntilStable();
         ring.AssertAllKeysReadable(nodes[1], keys);
-        Assert.Equal("x", ring.Execute(nodes[1], OperationKind.Get, "only here").Text);
+        Assert.Equal("x", ring.ExecuteOperation(nodes[1], OperationKind.Get, "only here").Text);
     }
 
     [Fact]
@@ -197,11 +197,11 @@ public sealed class RingTests
         ring.SaveKeys(nodes[0], 1);
         var owner = ring.FindOwner("key 0");
         var client = nodes.Find(node => node != owner)!;
-        ring.World.Pause(owner.Host);
+        ring.World.PauseHost(owner.Host);
         ring.World.RunFor(TimeSpan.FromSeconds(6));
-        Assert.Equal(OutcomeKind.Success, ring.Execute(client, OperationKind.Put, "key 0", "new").Kind);
-        ring.World.Resume(owner.Host);
-        Assert.Equal("new", ring.Execute(owner, OperationKind.Get, "key 0").Text);
+        Assert.Equal(OutcomeKind.Success, ring.ExecuteOperation(client, OperationKind.Put, "key 0", "new").Kind);
+        ring.World.ResumeHost(owner.Host);
+        Assert.Equal("new", ring.ExecuteOperation(owner, OperationKind.Get, "key 0").Text);
     }
 
     [Fact]
@@ -213,19 +213,19 @@ public sealed class RingTests
         var nodes = ring.CreateNodes(5);
         ring.SaveKeys(nodes[0], 30);
         var pausedNode = nodes[4];
-        ring.World.Pause(pausedNode.Host);
+        ring.World.PauseHost(pausedNode.Host);
         ring.World.RunFor(TimeSpan.FromSeconds(10));
         for (var i = 0; i < 30; i++)
         {
-            Assert.Equal(OutcomeKind.Success, ring.Execute(nodes[0], OperationKind.Remove, $"key {i}").Kind);
+            Assert.Equal(OutcomeKind.Success, ring.ExecuteOperation(nodes[0], OperationKind.Remove, $"key {i}").Kind);
         }
 
         ring.World.RunFor(TimeSpan.FromSeconds(90));
-        Assert.All(nodes.Where(node => node != pausedNode), node => Assert.Equal(0, node.Machine.Store.Count));
-        ring.World.Resume(pausedNode.Host);
+        Assert.All(nodes.Where(node => node != pausedNode), node => Assert.Equal(0, node.ChordNode.Store.Count));
+        ring.World.ResumeHost(pausedNode.Host);
         ring.World.RunFor(TimeSpan.FromSeconds(30));
         ring.RunUntilStable();
-        Assert.All(nodes, node => Assert.Equal(0, node.Machine.Store.LiveKeyCount));
+        Assert.All(nodes, node => Assert.Equal(0, node.ChordNode.Store.LiveKeyCount));
     }
 
     /// <summary>If the copy were deleted earlier, a crash of the owner would lose the key.</summary>
@@ -236,8 +236,8 @@ public sealed class RingTests
         var nodes = ring.CreateNodes(4);
         var view = new GlobalRingState(ring.World);
         var name = new EntryName(view.GetNodeAt(0).Self.Id, "key");
-        var formerOwner = view.GetNodeAt(2).Machine.Store;
-        formerOwner.Merge(
+        var formerOwner = view.GetNodeAt(2).ChordNode.Store;
+        formerOwner.MergeEntry(
             StoreEntry.CreateNextVersion(null, name, "text", operationId: 1, maxPurgedCounter: 0),
             ring.World.Now
         );
@@ -250,7 +250,7 @@ public sealed class RingTests
             )
         );
 
-        Assert.Equal(2, nodes.Count(node => node.Machine.Store.Find(name) is not null));
+        Assert.Equal(2, nodes.Count(node => node.ChordNode.Store.Find(name) is not null));
     }
 
     [Fact]
@@ -259,7 +259,7 @@ public sealed class RingTests
         var ring = new SimulatedRingHarness(new ChordOptions(IdSpace.Sha1) { ReplicationFactor = 2 });
         var nodes = StableRingBuilder.Build(ring.World, 5, virtualNodes: 4);
         ring.SaveKeys(nodes[0], 100);
-        ring.World.Kill(nodes[7].Host, resetsConnections: true);
+        ring.World.KillHost(nodes[7].Host, resetsConnections: true);
         ring.RunUntilStable();
         ring.AssertAllKeysReadable(ring.World.GetNodes()[0], [.. Enumerable.Range(0, 100).Select(i => $"key {i}")]);
     }
@@ -279,14 +279,16 @@ public sealed class RingTests
         var random = new SeededRandom((ulong)bits);
         while (ids.Count < count)
         {
-            ids.Add(space.FromNumber(random.NextUInt64() >> Math.Max(0, 64 - bits)));
+            ids.Add(space.NumberToId(random.NextUInt64() >> Math.Max(0, 64 - bits)));
         }
 
         StableRingBuilder.InitializeRoutingTables(ring.World, [.. ids.Select((id, i) => ring.World.AddNode(id: id))]);
-        Assert.Null(ring.Violation is { } error && !error.Contains("settled", StringComparison.Ordinal) ? error : null);
+        Assert.Null(
+            ring.RingViolation is { } error && !error.Contains("settled", StringComparison.Ordinal) ? error : null
+        );
         LookupChecker.Check(ring.World, random, 20);
         ring.World.RunFor(TimeSpan.FromSeconds(60));
         LookupChecker.Check(ring.World, random, 20);
-        Assert.Null(ring.Violation);
+        Assert.Null(ring.RingViolation);
     }
 }

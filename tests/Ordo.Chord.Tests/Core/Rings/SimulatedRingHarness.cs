@@ -13,7 +13,7 @@ internal sealed class SimulatedRingHarness(ChordOptions? options = null, ulong s
     public ChordSimulationWorld World { get; } = new(seed, options ?? new ChordOptions(IdSpace.Sha1));
 
     /// <summary>What the checkers of the simulator see now; null when nothing is wrong.</summary>
-    public string? Violation
+    public string? RingViolation
     {
         get
         {
@@ -31,14 +31,14 @@ internal sealed class SimulatedRingHarness(ChordOptions? options = null, ulong s
         nodes[0].CreateRing();
         for (var i = 1; i < count; i++)
         {
-            nodes.Add(Join(nodes[0]));
+            nodes.Add(JoinNode(nodes[0]));
         }
 
         RunUntilStable();
         return nodes;
     }
 
-    public SimulatedChordNode Join(SimulatedChordNode seedNode, RingId? id = null)
+    public SimulatedChordNode JoinNode(SimulatedChordNode seedNode, RingId? id = null)
     {
         var node = World.AddNode(id: id);
         node.Join(NodeRef.FromAddress(seedNode.Self.Address));
@@ -49,18 +49,23 @@ internal sealed class SimulatedRingHarness(ChordOptions? options = null, ulong s
     public void RunUntilStable() =>
         Assert.True(
             World.RunUntil(
-                () => Violation is null && World.GetNodes().TrueForAll(node => node.IsOnRing),
+                () => RingViolation is null && World.GetNodes().TrueForAll(node => node.IsOnRing),
                 Timeout,
                 PollInterval
             ),
-            Violation ?? "somebody is on no ring"
+            RingViolation ?? "somebody is on no ring"
         );
 
     /// <summary>Does an operation and waits for its outcome.</summary>
-    public OperationOutcome Execute(SimulatedChordNode node, OperationKind kind, string key, string? text = null)
+    public OperationOutcome ExecuteOperation(
+        SimulatedChordNode node,
+        OperationKind kind,
+        string key,
+        string? text = null
+    )
     {
         OperationOutcome? outcome = null;
-        node.Submit(kind, key, text, result => outcome = result);
+        node.SubmitOperation(kind, key, text, result => outcome = result);
         World.RunUntil(() => outcome is not null, Timeout, TimeSpan.FromMilliseconds(1));
         return outcome!;
     }
@@ -72,7 +77,10 @@ internal sealed class SimulatedRingHarness(ChordOptions? options = null, ulong s
         for (var i = 0; i < count; i++)
         {
             keys.Add($"key {i}");
-            Assert.Equal(OutcomeKind.Success, Execute(node, OperationKind.PutIfAbsent, keys[i], $"text {i}").Kind);
+            Assert.Equal(
+                OutcomeKind.Success,
+                ExecuteOperation(node, OperationKind.PutIfAbsent, keys[i], $"text {i}").Kind
+            );
         }
 
         RunUntilStable();
@@ -86,7 +94,11 @@ internal sealed class SimulatedRingHarness(ChordOptions? options = null, ulong s
         {
             Assert.Equal(
                 (OutcomeKind.Success, $"text {i}"),
-                (Execute(node, OperationKind.Get, keys[i]) is var result ? (result.Kind, result.Text) : default)
+                (
+                    ExecuteOperation(node, OperationKind.Get, keys[i]) is var result
+                        ? (result.Kind, result.Text)
+                        : default
+                )
             );
         }
     }

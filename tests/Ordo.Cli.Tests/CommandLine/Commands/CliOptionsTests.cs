@@ -5,15 +5,15 @@ namespace Ordo.CommandLine.Tests.Commands;
 /// <summary>What the shared options take, and the one line with which they refuse the rest.</summary>
 public sealed class CliOptionsTests
 {
-    private readonly Option<long?> _number = CliOptions.NumberOption("--count", "How many.", 1, 100);
-    private readonly Option<long?> _unboundedNumber = CliOptions.NumberOption(
+    private readonly Option<long?> _numberOption = CliOptions.NumberOption("--count", "How many.", 1, 100);
+    private readonly Option<long?> _unboundedNumberOption = CliOptions.NumberOption(
         "--start",
         "The first.",
         0,
         long.MaxValue
     );
-    private readonly Option<TimeSpan?> _seconds = CliOptions.SecondsOption("--seconds", "How long.", 0.5, 60);
-    private readonly Option<string?> _shell = new("--shell")
+    private readonly Option<TimeSpan?> _secondsOption = CliOptions.SecondsOption("--seconds", "How long.", 0.5, 60);
+    private readonly Option<string?> _shellOption = new("--shell")
     {
         CustomParser = CliOptions.CreateValidatingParser(name =>
             name == "bash" ? null : $"The shell must be bash, not '{name}'"
@@ -25,7 +25,7 @@ public sealed class CliOptionsTests
     [InlineData("100", 100L)]
     public void Accepts_a_number_in_range(string text, long expected)
     {
-        Assert.Equal(expected, Parse("--count", text).GetValue(_number));
+        Assert.Equal(expected, Parse("--count", text).GetValue(_numberOption));
     }
 
     [Theory]
@@ -50,7 +50,7 @@ public sealed class CliOptionsTests
     [InlineData("60", 60_000)]
     public void Parses_a_duration_in_seconds(string text, int milliseconds)
     {
-        Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), Parse("--seconds", text).GetValue(_seconds));
+        Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), Parse("--seconds", text).GetValue(_secondsOption));
     }
 
     [Theory]
@@ -72,25 +72,27 @@ public sealed class CliOptionsTests
     {
         var parseResult = Parse();
         Assert.Empty(parseResult.Errors);
-        Assert.Null(parseResult.GetValue(_number));
-        Assert.Null(parseResult.GetValue(_seconds));
+        Assert.Null(parseResult.GetValue(_numberOption));
+        Assert.Null(parseResult.GetValue(_secondsOption));
     }
 
     [Fact]
     public void Rejects_an_invalid_value_with_the_validator_message()
     {
-        Assert.Equal("bash", Parse("--shell", "bash").GetValue(_shell));
+        Assert.Equal("bash", Parse("--shell", "bash").GetValue(_shellOption));
         Assert.Equal("The shell must be bash, not 'fish'", Assert.Single(Parse("--shell", "fish").Errors).Message);
     }
 
     [Fact]
     public void Description_includes_the_range()
     {
-        Assert.Equal("How many. [1 to 100]", _number.Description);
-        Assert.Equal("The first. [0 or more]", _unboundedNumber.Description);
-        Assert.Equal("How long. [0.5 to 60 seconds]", _seconds.Description);
+        Assert.Equal("How many. [1 to 100]", _numberOption.Description);
+        Assert.Equal("The first. [0 or more]", _unboundedNumberOption.Description);
+        Assert.Equal("How long. [0.5 to 60 seconds]", _secondsOption.Description);
     }
 
     private ParseResult Parse(params string[] arguments) =>
-        new CliCommand("try", "Tries.") { _number, _unboundedNumber, _seconds, _shell }.Parse(arguments);
+        new CliCommand("try", "Tries.") { _numberOption, _unboundedNumberOption, _secondsOption, _shellOption }.Parse(
+            arguments
+        );
 }

@@ -50,7 +50,7 @@ public sealed class LinePrinterTests
             printer.Print("0");
         }
 
-        writer.Release();
+        writer.Unblock();
     }
 
     private static string FormatLine(int number) => number.ToString(CultureInfo.InvariantCulture);
@@ -68,7 +68,7 @@ public sealed class LinePrinterTests
                 printer.Print(FormatLine(number));
             }
 
-            writer.Release();
+            writer.Unblock();
         }
 
         return writer.ToString().Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries);
@@ -80,16 +80,16 @@ public sealed class LinePrinterTests
         private readonly TaskCompletionSource _firstWriteStarted = new(
             TaskCreationOptions.RunContinuationsAsynchronously
         );
-        private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource _unblocked = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public Task FirstWriteStarted => _firstWriteStarted.Task;
 
-        public void Release() => _released.TrySetResult();
+        public void Unblock() => _unblocked.TrySetResult();
 
         public override void WriteLine(string? value)
         {
             _firstWriteStarted.TrySetResult();
-            _released.Task.GetAwaiter().GetResult(); // A writer has no other way to be slow.
+            _unblocked.Task.GetAwaiter().GetResult(); // A writer has no other way to be slow.
             base.WriteLine(value);
         }
     }

@@ -22,7 +22,11 @@ internal sealed class CommitSafetyChecker : IStepObserver
             RecordCommit(cluster, machine, HighestCommitIndex + 1);
         }
 
-        for (var index = LogIndex.Max(machine.BaseIndex, new LogIndex(1)); index <= HighestCommitIndex; index += 1)
+        for (
+            var index = LogIndex.Max(machine.LastCompactedIndex, new LogIndex(1));
+            index <= HighestCommitIndex;
+            index += 1
+        )
         {
             AssertHasCommittedEntry(member, index);
         }

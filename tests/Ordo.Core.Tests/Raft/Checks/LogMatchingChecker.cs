@@ -14,19 +14,19 @@ internal sealed class LogMatchingChecker : IStepObserver
         (LogIndex Index, Term Term),
         (Term PreviousTerm, EntryKind Kind, string Command)
     > _seenEntries = [];
-    private readonly Dictionary<MemberId, (LogIndex LastIndex, Term LastTerm)> _lastChecked = [];
+    private readonly Dictionary<MemberId, (LogIndex LastIndex, Term LastTerm)> _lastCheckedEntryByMember = [];
 
     public void OnStepEnded(RaftTestCluster cluster, RaftTestMember member, RaftEffects effects)
     {
         var machine = member.Machine;
         var lastEntry = (machine.LastIndex, machine.TermAt(machine.LastIndex) ?? default);
-        if (_lastChecked.TryGetValue(member.Id, out var before) && before == lastEntry)
+        if (_lastCheckedEntryByMember.TryGetValue(member.Id, out var before) && before == lastEntry)
         {
             return;
         }
 
-        _lastChecked[member.Id] = lastEntry;
-        for (var index = machine.BaseIndex + 1; index <= machine.LastIndex; index += 1)
+        _lastCheckedEntryByMember[member.Id] = lastEntry;
+        for (var index = machine.LastCompactedIndex + 1; index <= machine.LastIndex; index += 1)
         {
             CheckEntry(machine, index);
         }

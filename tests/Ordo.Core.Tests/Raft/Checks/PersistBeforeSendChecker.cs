@@ -55,12 +55,14 @@ internal sealed class PersistBeforeSendChecker : IStepObserver
     {
         var entryTerm = member.Machine.TermAt(matchIndex);
         var isLeader = leader.IsUp && leader.Machine.Role == RaftRole.Leader && leader.Machine.Term == term;
-        return matchIndex < member.Machine.BaseIndex
+        return matchIndex < member.Machine.LastCompactedIndex
             || (
                 entryTerm is { } localTerm
                 && member.Disk.ContainsEntry(matchIndex, localTerm)
                 && (
-                    !isLeader || matchIndex < leader.Machine.BaseIndex || leader.Machine.TermAt(matchIndex) == localTerm
+                    !isLeader
+                    || matchIndex < leader.Machine.LastCompactedIndex
+                    || leader.Machine.TermAt(matchIndex) == localTerm
                 )
             );
     }

@@ -11,17 +11,17 @@ internal sealed class TotalOrderChecker : IStepObserver
 {
     private readonly List<string> _appliedCommands = [];
     private readonly Dictionary<LogIndex, int> _commandCountByIndex = new() { [default] = 0 };
-    private readonly Dictionary<MemberId, LogIndex> _lastChecked = [];
+    private readonly Dictionary<MemberId, LogIndex> _lastCheckedIndexByMember = [];
 
     public void OnStepEnded(RaftTestCluster cluster, RaftTestMember member, RaftEffects effects)
     {
         // The effects of this turn are applied after it; what stands here is the state as it was before.
-        if (_lastChecked.TryGetValue(member.Id, out var before) && before == member.AppliedIndex)
+        if (_lastCheckedIndexByMember.TryGetValue(member.Id, out var before) && before == member.AppliedIndex)
         {
             return;
         }
 
-        _lastChecked[member.Id] = member.AppliedIndex;
+        _lastCheckedIndexByMember[member.Id] = member.AppliedIndex;
         var commonCount = Math.Min(_appliedCommands.Count, member.AppliedCommands.Count);
         for (var index = 0; index < commonCount; index++)
         {

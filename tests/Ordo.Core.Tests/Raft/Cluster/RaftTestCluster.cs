@@ -50,14 +50,14 @@ internal sealed class RaftTestCluster
         var member = this[packet.To];
         if (member.IsUp)
         {
-            member.Machine.Receive(packet.From, packet.Message, member.Clock);
+            member.Machine.Receive(packet.From, packet.Message, member.Now);
             EndStep(member);
         }
     }
 
-    public void Tick(RaftTestMember member)
+    public void TickMember(RaftTestMember member)
     {
-        member.Machine.Tick(member.Clock);
+        member.Machine.Tick(member.Now);
         EndStep(member);
     }
 
@@ -91,14 +91,14 @@ internal sealed class RaftTestCluster
 
     public bool TryTransferLeadership(RaftTestMember member, MemberId to)
     {
-        var accepted = member.Machine.TryTransferLeadership(to, member.Clock);
+        var accepted = member.Machine.TryTransferLeadership(to, member.Now);
         EndStep(member);
         return accepted;
     }
 
     public void DisconnectPeer(RaftTestMember member, MemberId peer)
     {
-        member.Machine.OnPeerDisconnected(peer, member.Clock);
+        member.Machine.OnPeerDisconnected(peer, member.Now);
         EndStep(member);
     }
 
@@ -123,7 +123,7 @@ internal sealed class RaftTestCluster
     /// </summary>
     public bool CompleteSnapshotInstall(RaftTestMember member)
     {
-        var snapshot = member.PendingInstalls.Dequeue();
+        var snapshot = member.PendingSnapshotInstalls.Dequeue();
         member.Disk.SaveSnapshot(snapshot);
         var installed = member.Machine.TryInstallSnapshot(
             snapshot.Index,
@@ -142,8 +142,8 @@ internal sealed class RaftTestCluster
     /// <summary>There was no room for the snapshot received.</summary>
     public void FailSnapshotInstall(RaftTestMember member)
     {
-        var snapshot = member.PendingInstalls.Dequeue();
-        member.Machine.OnSnapshotWriteFailed(snapshot.Index, member.Clock);
+        var snapshot = member.PendingSnapshotInstalls.Dequeue();
+        member.Machine.OnSnapshotWriteFailed(snapshot.Index, member.Now);
         EndStep(member);
     }
 
@@ -160,7 +160,7 @@ internal sealed class RaftTestCluster
     /// <summary>The disk of a member has no room, or has room again.</summary>
     public void SetFreeSpace(RaftTestMember member, bool hasFreeSpace)
     {
-        member.Machine.OnFreeSpaceChanged(hasFreeSpace, member.Clock);
+        member.Machine.OnFreeSpaceChanged(hasFreeSpace, member.Now);
         EndStep(member);
     }
 
@@ -177,20 +177,20 @@ internal sealed class RaftTestCluster
     }
 
     /// <summary>Makes the state durable as a snapshot and cuts memory and disk behind it.</summary>
-    public void Compact(RaftTestMember member, int retainEntries)
+    public void CompactLog(RaftTestMember member, int retainEntries)
     {
         if (member.AppliedIndex > member.Disk.SnapshotIndex && member.Machine.TermAt(member.AppliedIndex) is { } term)
         {
             member.Disk.SaveSnapshot(member.CreateSnapshot(term));
         }
 
-        member.Machine.Compact(member.Disk.SnapshotIndex, retainEntries, retainBytes: long.MaxValue);
+        member.Machine.CompactLog(member.Disk.SnapshotIndex, retainEntries, retainBytes: long.MaxValue);
         member.Disk.CompactTo(member.Disk.SnapshotIndex - retainEntries);
         EndStep(member);
     }
 
     /// <summary>The process ends. The flush under way is lost, or reached the disk without being reported.</summary>
-    public void Crash(RaftTestMember member, bool flushSurvives)
+    public void CrashMember(RaftTestMember member, bool flushSurvives)
     {
         if (flushSurvives && member.FlushingBatch is { } batch)
         {
@@ -200,7 +200,7 @@ internal sealed class RaftTestCluster
         member.Stop();
     }
 
-    public void Restart(RaftTestMember member)
+    public void RestartMember(RaftTestMember member)
     {
         member.Start(_seed++);
         foreach (var observer in _observers)
@@ -229,7 +229,7 @@ internal sealed class RaftTestCluster
 
         foreach (var entry in effects.CommittedEntries)
         {
-            member.Apply(entry);
+            member.ApplyEntry(entry);
         }
 
         member.FlushingBatch ??= effects.BatchToPersist;

@@ -22,7 +22,7 @@ internal sealed class RaftTestMember(RaftOptions options)
 
     public RaftMachine Machine => _machine ?? throw new InvalidOperationException($"Member {Id} is down.");
 
-    public Instant Clock { get; set; }
+    public Instant Now { get; set; }
 
     /// <summary>The batch whose flush is under way.</summary>
     public PersistBatch? FlushingBatch { get; set; }
@@ -31,10 +31,10 @@ internal sealed class RaftTestMember(RaftOptions options)
     public Queue<Action> SnapshotJobs { get; } = new();
 
     /// <summary>What has come of the leader's snapshot.</summary>
-    public List<SnapshotPart> ReceivedParts { get; } = [];
+    public List<SnapshotPart> ReceivedSnapshotParts { get; } = [];
 
     /// <summary>The snapshots that came whole, and are being made durable.</summary>
-    public Queue<InMemorySnapshot> PendingInstalls { get; } = new();
+    public Queue<InMemorySnapshot> PendingSnapshotInstalls { get; } = new();
 
     /// <summary>The snapshot that is open for others.</summary>
     public InMemorySnapshot? OpenedSnapshot { get; set; }
@@ -55,8 +55,8 @@ internal sealed class RaftTestMember(RaftOptions options)
     {
         FlushingBatch = null;
         SnapshotJobs.Clear();
-        ReceivedParts.Clear();
-        PendingInstalls.Clear();
+        ReceivedSnapshotParts.Clear();
+        PendingSnapshotInstalls.Clear();
         ShouldOpenSnapshot = false;
         OpenedSnapshot = null;
         _appliedCommands.Clear();
@@ -67,7 +67,7 @@ internal sealed class RaftTestMember(RaftOptions options)
             RestoreSnapshot(snapshot);
         }
 
-        _machine = new RaftMachine(options, Disk.Recover(), seed, Clock);
+        _machine = new RaftMachine(options, Disk.Recover(), seed, Now);
     }
 
     public void Stop() => _machine = null;
@@ -77,28 +77,31 @@ internal sealed class RaftTestMember(RaftOptions options)
     {
         if (part.Offset == 0)
         {
-            ReceivedParts.Clear();
+            ReceivedSnapshotParts.Clear();
         }
 
-        if (part.TotalBytes == 0 || part.Offset != (ReceivedParts.Count == 0 ? 0 : ReceivedParts[^1].EndOffset))
+        if (
+            part.TotalBytes == 0
+            || part.Offset != (ReceivedSnapshotParts.Count == 0 ? 0 : ReceivedSnapshotParts[^1].EndOffset)
+        )
         {
             return;
         }
 
-        ReceivedParts.Add(part);
+        ReceivedSnapshotParts.Add(part);
         if (part.IsLast)
         {
-            PendingInstalls.Enqueue(
+            PendingSnapshotInstalls.Enqueue(
                 new InMemorySnapshot(
                     part.Index,
                     part.Term,
-                    [.. ReceivedParts.SelectMany(received => received.Bytes.ToArray())]
+                    [.. ReceivedSnapshotParts.SelectMany(received => received.Bytes.ToArray())]
                 )
             );
         }
     }
 
-    public void Apply(RaftEntry entry)
+    public void ApplyEntry(RaftEntry entry)
     {
         Assert.Equal(AppliedIndex + 1, entry.Index);
         AppliedIndex = entry.Index;

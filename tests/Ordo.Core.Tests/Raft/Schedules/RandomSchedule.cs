@@ -84,7 +84,7 @@ internal sealed class RandomSchedule
     {
         for (var steps = _random.NextInRange(200, 1200); steps > 0; steps--)
         {
-            Step();
+            RunRandomAction();
         }
 
         HealAndAssertRecovery();
@@ -107,7 +107,7 @@ internal sealed class RandomSchedule
             UseConflictHints = _random.NextBool(0.6),
             MaxAppendBytes = (int)_random.NextInRange(1, 200),
             MaxInflightAppends = (int)_random.NextInRange(1, 5),
-            MaxPersistBytes = (int)_random.NextInRange(1, 300),
+            MaxPersistBatchBytes = (int)_random.NextInRange(1, 300),
             SnapshotChunkBytes = (int)_random.NextInRange(3, 60),
             MaxAppliedEntriesPerStep = (int)_random.NextInRange(1, 10),
             SnapshotRetryDelay = TimeSpan.FromMilliseconds(_random.NextInRange(0, 200)),
@@ -118,7 +118,7 @@ internal sealed class RandomSchedule
     /// </summary>
     private int RandomizeWeight(int weight) => weight * _random.Next(3) * 2;
 
-    private void Step()
+    private void RunRandomAction()
     {
         var roll = _random.Next(_totalWeight);
         var index = 0;
@@ -197,10 +197,10 @@ internal sealed class RandomSchedule
     {
         foreach (var member in _cluster.Members)
         {
-            member.Clock += duration;
-            if (member.IsUp && member.Clock >= member.Machine.NextTickAt)
+            member.Now += duration;
+            if (member.IsUp && member.Now >= member.Machine.NextTickAt)
             {
-                _cluster.Tick(member);
+                _cluster.TickMember(member);
             }
         }
     }
@@ -210,8 +210,8 @@ internal sealed class RandomSchedule
     {
         if (PickMember(_ => true) is { } member)
         {
-            member.Clock += TimeSpan.FromMilliseconds(_random.NextInRange(100, 400));
-            _cluster.Tick(member);
+            member.Now += TimeSpan.FromMilliseconds(_random.NextInRange(100, 400));
+            _cluster.TickMember(member);
         }
     }
 
@@ -244,7 +244,7 @@ internal sealed class RandomSchedule
     {
         if ((_random.NextBool(0.5) ? PickLeader() : PickMember(_ => true)) is { } member)
         {
-            _cluster.Crash(member, flushSurvives: _random.NextBool(0.5));
+            _cluster.CrashMember(member, flushSurvives: _random.NextBool(0.5));
         }
     }
 
@@ -253,7 +253,7 @@ internal sealed class RandomSchedule
         var member = PickMember();
         if (!member.IsUp)
         {
-            _cluster.Restart(member);
+            _cluster.RestartMember(member);
         }
     }
 
@@ -261,13 +261,16 @@ internal sealed class RandomSchedule
     {
         if (PickMember(_ => true) is { } member)
         {
-            _cluster.Compact(member, retainEntries: _random.Next(4));
+            _cluster.CompactLog(member, retainEntries: _random.Next(4));
         }
     }
 
     private void CompleteSnapshotInstall()
     {
-        if (PickMember(m => m.PendingInstalls.Count > 0) is { } member && _cluster.CompleteSnapshotInstall(member))
+        if (
+            PickMember(m => m.PendingSnapshotInstalls.Count > 0) is { } member
+            && _cluster.CompleteSnapshotInstall(member)
+        )
         {
             _statistics.Increment("installed");
         }
@@ -283,7 +286,7 @@ internal sealed class RandomSchedule
 
     private void FailSnapshotInstall()
     {
-        if (PickMember(m => m.PendingInstalls.Count > 0) is { } member)
+        if (PickMember(m => m.PendingSnapshotInstalls.Count > 0) is { } member)
         {
             _cluster.FailSnapshotInstall(member);
             _statistics.Increment("install refused");
@@ -384,7 +387,7 @@ internal sealed class RandomSchedule
         _cluster.HealLinks();
         foreach (var member in _cluster.Members.Where(m => !m.IsUp))
         {
-            _cluster.Restart(member);
+            _cluster.RestartMember(member);
         }
 
         foreach (var member in _cluster.Members)
@@ -425,11 +428,11 @@ internal sealed class RandomSchedule
         }
 
         Assert.Fail(
-            $"The cluster does not get well after the faults have stopped: {string.Join("; ", _cluster.Members.Select(Describe))}"
+            $"The cluster does not get well after the faults have stopped: {string.Join("; ", _cluster.Members.Select(DescribeMember))}"
         );
     }
 
-    private static string Describe(RaftTestMember member) =>
+    private static string DescribeMember(RaftTestMember member) =>
         !member.IsUp
             ? $"{member.Id} is down"
             : $"{member.Id} {member.Machine.Role} in {member.Machine.Term}, {member.Machine.CommitIndex} of {member.Machine.LastIndex}, voters {string.Join(' ', member.Machine.Membership.Voters)}, learners {string.Join(' ', member.Machine.Membership.Learners)}";
@@ -439,10 +442,10 @@ internal sealed class RandomSchedule
         if (
             _cluster.Members.FirstOrDefault(m => m.IsUp && m.Machine.Role == RaftRole.Leader) is { } leader
             && !Enumerable
-                .Range(0, (int)(leader.Machine.LastIndex - leader.Machine.BaseIndex))
+                .Range(0, (int)(leader.Machine.LastIndex - leader.Machine.LastCompactedIndex))
                 .Any(i =>
                     leader
-                        .Machine.EntryAt(leader.Machine.BaseIndex + 1 + i)
+                        .Machine.EntryAt(leader.Machine.LastCompactedIndex + 1 + i)
                         .Command.Span.SequenceEqual(System.Text.Encoding.UTF8.GetBytes(command))
                 )
         )
@@ -476,11 +479,11 @@ internal sealed class RandomSchedule
         {
             if (member.IsUp)
             {
-                _cluster.Crash(member, flushSurvives: true);
+                _cluster.CrashMember(member, flushSurvives: true);
             }
             else
             {
-                _cluster.Restart(member);
+                _cluster.RestartMember(member);
             }
         }
 
@@ -520,7 +523,7 @@ internal sealed class RandomSchedule
             }
 
             _cluster.RunSnapshotJobs(member);
-            if (member.PendingInstalls.Count > 0)
+            if (member.PendingSnapshotInstalls.Count > 0)
             {
                 _cluster.CompleteSnapshotInstall(member);
             }

@@ -11,7 +11,7 @@ namespace Ordo.Raft.Tests.Schedules;
 /// </summary>
 public sealed class RandomScheduleTests
 {
-    private static readonly int DefaultSeedCount = TestRun.ChooseRounds(defaultTier: 1000, higherTiers: 2500);
+    private static readonly int DefaultSeedCount = TestRun.ChooseRoundCountByTier(defaultTier: 1000, higherTiers: 2500);
 
     private static readonly string[] RequiredEventKinds =
     [
@@ -35,7 +35,7 @@ public sealed class RandomScheduleTests
     {
         if (Environment.GetEnvironmentVariable("ORDO_SEED") is { } seed)
         {
-            Replay(ulong.Parse(seed, CultureInfo.InvariantCulture));
+            ReplayWithTrace(ulong.Parse(seed, CultureInfo.InvariantCulture));
             return;
         }
 
@@ -47,17 +47,17 @@ public sealed class RandomScheduleTests
         var stopwatch = Stopwatch.StartNew();
         foreach (var nextSeed in TestSeed.GetSeeds(seedCount / 2, seedCount - (seedCount / 2)))
         {
-            Run(nextSeed, statistics);
+            RunSchedule(nextSeed, statistics);
         }
 
-        Print($"{seedCount} seeds in {stopwatch.Elapsed.TotalSeconds:F1} s: {statistics}");
+        WriteTestOutput($"{seedCount} seeds in {stopwatch.Elapsed.TotalSeconds:F1} s: {statistics}");
         if (seedCount >= DefaultSeedCount)
         {
             Assert.Empty(statistics.GetMissingKinds(RequiredEventKinds));
         }
     }
 
-    private static void Run(ulong seed, ScheduleStatistics statistics, params IStepObserver[] extraObservers)
+    private static void RunSchedule(ulong seed, ScheduleStatistics statistics, params IStepObserver[] extraObservers)
     {
         try
         {
@@ -72,18 +72,18 @@ public sealed class RandomScheduleTests
         }
     }
 
-    private static void Replay(ulong seed)
+    private static void ReplayWithTrace(ulong seed)
     {
         var trace = new TraceRecorder();
         try
         {
-            Run(seed, new ScheduleStatistics(), trace);
+            RunSchedule(seed, new ScheduleStatistics(), trace);
         }
         finally
         {
-            Print(trace.DrainText());
+            WriteTestOutput(trace.DrainText());
         }
     }
 
-    private static void Print(string text) => TestContext.Current.TestOutputHelper!.WriteLine(text);
+    private static void WriteTestOutput(string text) => TestContext.Current.TestOutputHelper!.WriteLine(text);
 }

@@ -11,8 +11,8 @@ internal sealed class PacketFilter
 {
     private readonly string _from = "*";
     private readonly string _to = "*";
-    private readonly string? _kind;
-    private readonly int _ordinal;
+    private readonly string? _messageKind;
+    private readonly int _matchNumber;
 
     public PacketFilter(IEnumerable<string> args)
     {
@@ -24,11 +24,11 @@ internal sealed class PacketFilter
             }
             else if (arg[0] == '#')
             {
-                _ordinal = int.Parse(arg[1..], CultureInfo.InvariantCulture);
+                _matchNumber = int.Parse(arg[1..], CultureInfo.InvariantCulture);
             }
             else
             {
-                _kind = arg;
+                _messageKind = arg;
             }
         }
     }
@@ -36,11 +36,11 @@ internal sealed class PacketFilter
     public List<Packet> SelectPackets(IEnumerable<Packet> packets)
     {
         var matches = packets.Where(Matches).ToList();
-        return _ordinal == 0 ? matches : matches.Slice(_ordinal - 1, 1);
+        return _matchNumber == 0 ? matches : matches.Slice(_matchNumber - 1, 1);
     }
 
     public bool Matches(Packet packet) =>
         (_from == "*" || _from == packet.From.ToString())
         && (_to == "*" || _to == packet.To.ToString())
-        && (_kind is null || _kind == TraceFormatter.Format(packet.Message).Split(' ')[0]);
+        && (_messageKind is null || _messageKind == TraceFormatter.Format(packet.Message).Split(' ')[0]);
 }

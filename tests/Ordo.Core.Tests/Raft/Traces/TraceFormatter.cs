@@ -58,8 +58,8 @@ internal static class TraceFormatter
             HeartbeatReply m =>
                 $"heartbeat-reply t{m.Term} round {m.Round} received {m.ReceivedIndex} match {m.MatchIndex}",
             CommitNotice m => $"commit t{m.Term} {m.LeaderCommit}",
-            ReadIndexRequest m => $"read? t{m.Term} #{m.Ticket}",
-            ReadIndexReply m => $"read t{m.Term} #{m.Ticket} at {m.ReadIndex}",
+            ReadIndexRequest m => $"read? t{m.Term} #{m.RequestId}",
+            ReadIndexReply m => $"read t{m.Term} #{m.RequestId} at {m.ReadIndex}",
             SnapshotChunk m =>
                 $"chunk t{m.Term} snapshot {m.LastIncludedIndex}.{m.LastIncludedTerm} bytes {m.Offset}+{m.Bytes.Length} of {m.TotalBytes}",
             SnapshotProgress m => $"progress t{m.Term} snapshot {m.LastIncludedIndex} next {m.NextOffset}",
@@ -82,8 +82,11 @@ internal static class TraceFormatter
             $"{member.Id} {Format(machine.Role)} t{machine.Term} vote {Format(member.Disk.VotedFor)} leader {Format(machine.Leader)}"
         );
         text.Append(CultureInfo.InvariantCulture, $" commit {machine.CommitIndex} flushed {machine.FlushedIndex} log ");
-        text.Append(CultureInfo.InvariantCulture, $"{machine.BaseIndex}.{machine.TermAt(machine.BaseIndex)}|");
-        for (var index = machine.BaseIndex + 1; index <= machine.LastIndex; index += 1)
+        text.Append(
+            CultureInfo.InvariantCulture,
+            $"{machine.LastCompactedIndex}.{machine.TermAt(machine.LastCompactedIndex)}|"
+        );
+        for (var index = machine.LastCompactedIndex + 1; index <= machine.LastIndex; index += 1)
         {
             text.Append(' ').Append(Format(machine.EntryAt(index)));
         }

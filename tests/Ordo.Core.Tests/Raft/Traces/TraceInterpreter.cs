@@ -45,7 +45,7 @@ internal sealed class TraceInterpreter
             ["duplicate"] = args => Cluster.InFlightPackets.AddRange(SelectPackets(args)),
             ["hold"] = args => _holdFilters.Add(new PacketFilter(args)),
             ["release"] = _ => _holdFilters.Clear(),
-            ["settle"] = _ => Settle(),
+            ["settle"] = _ => RunUntilIdle(),
             ["quietly"] = RunMuted,
             ["network"] = args =>
                 SelectPackets(args).ForEach(p => _trace.Write($"{p.From}->{p.To} {TraceFormatter.Format(p.Message)}")),
@@ -54,9 +54,10 @@ internal sealed class TraceInterpreter
             ["fail-install"] = args => Cluster.FailSnapshotInstall(GetMember(args, 0)),
             ["free-space"] = args => Cluster.SetFreeSpace(GetMember(args, 0), hasFreeSpace: args[1] == "yes"),
             ["open-snapshot"] = args => Cluster.OpenSnapshot(GetMember(args, 0)),
-            ["compact"] = args => Cluster.Compact(GetMember(args, 0), args.Length > 1 ? (int)ParseNumber(args[1]) : 0),
-            ["crash"] = args => Cluster.Crash(GetMember(args, 0), flushSurvives: args.Contains("written")),
-            ["restart"] = args => Cluster.Restart(GetMember(args, 0)),
+            ["compact"] = args =>
+                Cluster.CompactLog(GetMember(args, 0), args.Length > 1 ? (int)ParseNumber(args[1]) : 0),
+            ["crash"] = args => Cluster.CrashMember(GetMember(args, 0), flushSurvives: args.Contains("written")),
+            ["restart"] = args => Cluster.RestartMember(GetMember(args, 0)),
             ["cut"] = CutLink,
             ["heal"] = _ => Cluster.HealLinks(),
             ["link-down"] = args => Cluster.DisconnectPeer(GetMember(args, 0), GetMember(args, 1).Id),
@@ -161,15 +162,15 @@ internal sealed class TraceInterpreter
             entries
         );
         member.Stop();
-        Cluster.Restart(member);
+        Cluster.RestartMember(member);
     }
 
     private void Tick(string[] args)
     {
         foreach (var member in GetMembers(args[0]))
         {
-            member.Clock += ParseDuration(args[1]);
-            Cluster.Tick(member);
+            member.Now += ParseDuration(args[1]);
+            Cluster.TickMember(member);
         }
     }
 
@@ -180,7 +181,7 @@ internal sealed class TraceInterpreter
     {
         foreach (var member in GetMembers(args[0]))
         {
-            member.Clock += ParseDuration(args[1]);
+            member.Now += ParseDuration(args[1]);
         }
     }
 
@@ -188,8 +189,8 @@ internal sealed class TraceInterpreter
     private void FireNextTimer(string[] args)
     {
         var member = GetMember(args, 0);
-        member.Clock = member.Machine.NextTickAt;
-        Cluster.Tick(member);
+        member.Now = member.Machine.NextTickAt;
+        Cluster.TickMember(member);
     }
 
     /// <summary>
@@ -202,11 +203,11 @@ internal sealed class TraceInterpreter
         _trace.IsMuted = true;
         foreach (var member in Cluster.Members)
         {
-            member.Clock += member.Options.ElectionTimeoutMin;
+            member.Now += member.Options.ElectionTimeoutMin;
         }
 
         FireNextTimer(args);
-        Settle();
+        RunUntilIdle();
         _trace.IsMuted = wasMuted;
         WriteState(args);
     }
@@ -300,7 +301,7 @@ internal sealed class TraceInterpreter
     /// <summary>
     /// Packets arrive in the order sent, then flushes, loads and installs end, until nothing is left; no time passes.
     /// </summary>
-    private void Settle()
+    private void RunUntilIdle()
     {
         for (var steps = 0; TryDeliverNextPacket() || FinishDiskWork(); steps++)
         {
@@ -336,7 +337,7 @@ internal sealed class TraceInterpreter
                 worked = true;
             }
 
-            if (member.PendingInstalls.Count > 0)
+            if (member.PendingSnapshotInstalls.Count > 0)
             {
                 Cluster.CompleteSnapshotInstall(member);
                 worked = true;

@@ -37,7 +37,7 @@ internal static class TraceOptions
             "election-stagger" => options with { FastElectionStagger = TimeSpan.FromMilliseconds(ParseNumber(value)) },
             "append-bytes" => options with { MaxAppendBytes = ParseNumber(value) },
             "window" => options with { MaxInflightAppends = ParseNumber(value) },
-            "persist-bytes" => options with { MaxPersistBytes = ParseNumber(value) },
+            "persist-bytes" => options with { MaxPersistBatchBytes = ParseNumber(value) },
             "uncommitted-bytes" => options with { MaxUncommittedBytes = ParseNumber(value) },
             "chunk" => options with { SnapshotChunkBytes = ParseNumber(value), MaxInflightSnapshotChunks = 1 },
             "chunks" => options with { MaxInflightSnapshotChunks = ParseNumber(value) },

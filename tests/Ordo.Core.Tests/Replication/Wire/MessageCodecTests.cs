@@ -30,7 +30,7 @@ public sealed class MessageCodecTests
             new MemberStatus(
                 ConsensusRole.Leader,
                 new LogIndex(5),
-                new ClusterTimeReport(1_790_812_800_000, IsConfirmed: true),
+                new ClusterTimeReport(1_790_812_800_000, IsConfirmedByLeader: true),
                 new IncarnationRecord(1UL << 40, 9),
                 new StateHash(ulong.MaxValue, 1)
             ),
@@ -66,7 +66,7 @@ public sealed class MessageCodecTests
         var forwarded = Assert.IsType<ForwardedCommands>(
             RoundTrip(new ForwardedCommands(2, 5, [new byte[] { 9 }, Array.Empty<byte>()]))
         );
-        Assert.Equal((2UL, 5UL, 2), (forwarded.Incarnation, forwarded.FirstNumber, forwarded.Commands.Count));
+        Assert.Equal((2UL, 5UL, 2), (forwarded.Incarnation, forwarded.FirstCommandNumber, forwarded.Commands.Count));
         Assert.Equal([9], forwarded.Commands[0].ToArray());
         var chunk = Assert.IsType<SnapshotChunk>(
             RoundTrip(new SnapshotChunk(Term, new LogIndex(4), new Term(3), 2, 5, new byte[] { 1, 2, 3 }))
@@ -88,7 +88,7 @@ public sealed class MessageCodecTests
             _ = MessageCodec.TryRead(bytes);
             _ = HandshakeCodec.Read(bytes);
             _ = LogRecord.TryRead(bytes);
-            _ = ClusterConfigurationCodec.TryRead(bytes);
+            _ = ClusterConfigurationCodec.TryReadDirectoryIdentity(bytes);
         }
     }
 

@@ -70,9 +70,9 @@ public sealed class MemoryDiskTests
             var disk = new MemoryDisk();
             CreateDurableFile(disk, "gone").Dispose();
             CreateDurableFile(disk, "old").Dispose();
-            disk.Rename("old", "new");
-            disk.Delete("gone");
-            disk.Create("fresh").Dispose();
+            disk.RenameFile("old", "new");
+            disk.DeleteFile("gone");
+            disk.CreateFile("fresh").Dispose();
             disk.SimulatePowerLoss(new SeededRandom(seed));
             outcomes.Add(string.Join(' ', disk.ListFiles()));
         }
@@ -103,10 +103,10 @@ public sealed class MemoryDiskTests
     public void Process_kill_drops_locks_and_handles_but_keeps_writes()
     {
         var disk = new MemoryDisk();
-        var staleLock = disk.TryLock("lock");
+        var staleLock = disk.TryLockFile("lock");
         Assert.NotNull(staleLock);
-        Assert.Null(disk.TryLock("lock"));
-        var file = disk.Create("file");
+        Assert.Null(disk.TryLockFile("lock"));
+        var file = disk.CreateFile("file");
         file.Write(0, "abc"u8);
         disk.SimulateProcessKill();
         Assert.Throws<IOException>(() => file.Write(0, "x"u8));
@@ -153,10 +153,10 @@ public sealed class MemoryDiskTests
         disk.InjectPermanentFailure(1);
         file.Flush();
         Assert.Throws<IOException>(file.Flush);
-        Assert.Throws<IOException>(() => disk.Delete("file"));
+        Assert.Throws<IOException>(() => disk.DeleteFile("file"));
         Assert.Throws<IOException>(() => file.SetLength(0));
         disk.SimulateProcessKill();
-        disk.Open("file").Write(0, "ee"u8);
+        disk.OpenFile("file").Write(0, "ee"u8);
     }
 
     [Fact]
@@ -170,7 +170,7 @@ public sealed class MemoryDiskTests
         Assert.Throws<DiskFullException>(() => other.Write(0, CreateBytes(50, 2)));
         Assert.Equal((40, 0), (disk.ReadAllBytes("other").Length, disk.FreeBytes));
         file.Write(0, CreateBytes(60, 3));
-        disk.Delete("file");
+        disk.DeleteFile("file");
         other.Write(0, CreateBytes(100, 2));
         Assert.Throws<DiskFullException>(() => other.Write(500, CreateBytes(1, 2)));
         Assert.Equal(100, other.Length);
@@ -204,7 +204,7 @@ public sealed class MemoryDiskTests
 
     private static IDiskFile CreateDurableFile(MemoryDisk disk, string name)
     {
-        var file = disk.Create(name);
+        var file = disk.CreateFile(name);
         disk.FlushDirectory();
         return file;
     }

@@ -20,13 +20,13 @@ public sealed class PosixDiskTests
             {
                 var position = TestLog.Append(log, TestLog.CreatePayload(number, 1000));
                 log.PreallocateSpareSegment();
-                log.ReleaseSegmentsBefore(position.Generation - 1);
+                log.ReleaseSegmentsBefore(position.SegmentGeneration - 1);
             }
 
             Assert.InRange(log.SegmentCount, 1, 2);
         }
 
-        var recovered = TestLog.Recover(disk, MediumOptions);
+        var recovered = TestLog.RecoverRecords(disk, MediumOptions);
         TestLog.AssertRecords(recovered, recovered[0].Number, 1000, payloadBytes: 1000);
         Assert.InRange(disk.ListFiles().Count, 2, 4);
     }
@@ -39,7 +39,7 @@ public sealed class PosixDiskTests
         var abandoned = TestLog.Open(disk, MediumOptions);
         TestLog.Append(abandoned, TestLog.CreatePayload(1));
         abandoned.Write(TestLog.CreatePayload(2));
-        TestLog.AssertRecords(TestLog.Recover(disk, MediumOptions), 1, 2);
+        TestLog.AssertRecords(TestLog.RecoverRecords(disk, MediumOptions), 1, 2);
         abandoned.Dispose();
     }
 
@@ -51,13 +51,13 @@ public sealed class PosixDiskTests
         {
             AtomicFile.Save(disk, "one", [1]);
             AtomicFile.Save(disk, "other", [2]);
-            using (var file = disk.Open("other"))
+            using (var file = disk.OpenFile("other"))
             {
                 file.DropPageCache(0, file.Length);
                 Assert.Equal(1, file.Read(file.Length - 1, new byte[9]));
             }
 
-            disk.Quarantine("one", "aside");
+            disk.QuarantineFile("one", "aside");
             disk.FlushDirectory();
             Assert.Equal(["other"], disk.ListFiles());
         }
@@ -138,7 +138,7 @@ public sealed class PosixDiskTests
         Assert.Throws<DiskFullException>(() => store.Save(1, 1, writer => writer.Write(new byte[1_000_000])));
         Assert.All(disk.ListFiles(), name => Assert.StartsWith("wal-", name));
 
-        log.ReleaseSegmentsBefore(log.ActiveGeneration);
+        log.ReleaseSegmentsBefore(log.ActiveSegmentGeneration);
         Assert.True(log.TryEnsureCapacity(1000));
         TestLog.Append(log, new byte[1000]);
     }
@@ -151,7 +151,7 @@ public sealed class PosixDiskTests
         using var mount = SmallFileSystem.TryMount(directory.Path, "64k");
         Prerequisite.Require(mount is not null, "permission to mount a file system");
         var disk = new PosixDisk(directory.Path);
-        using var file = disk.Create("large");
+        using var file = disk.CreateFile("large");
         Assert.Throws<DiskFullException>(() => file.Write(0, new byte[1_000_000]));
         Assert.InRange(disk.FreeBytes, 0, 4096);
     }
@@ -161,7 +161,7 @@ public sealed class PosixDiskTests
     {
         using var directory = new TempDirectory();
         var disk = PosixDisk.CreateDirectory(Path.Combine(directory.Path, "a", "b", "c"));
-        disk.Create("file").Dispose();
+        disk.CreateFile("file").Dispose();
         disk.FlushDirectory();
         Assert.Equal(["file"], PosixDisk.CreateDirectory(disk.ToString()).ListFiles());
         Assert.True(disk.FreeBytes > 0);
@@ -172,16 +172,16 @@ public sealed class PosixDiskTests
     {
         using var directory = new TempDirectory();
         var disk = new PosixDisk(directory.Path);
-        Assert.Throws<FileNotFoundException>(() => disk.Open("missing"));
-        disk.Create("there").Dispose();
-        Assert.Throws<IOException>(() => disk.Create("there"));
+        Assert.Throws<FileNotFoundException>(() => disk.OpenFile("missing"));
+        disk.CreateFile("there").Dispose();
+        Assert.Throws<IOException>(() => disk.CreateFile("there"));
         Directory.CreateDirectory(Path.Combine(directory.Path, "folder"));
-        Assert.Throws<IOException>(() => disk.Open("folder"));
+        Assert.Throws<IOException>(() => disk.OpenFile("folder"));
         var missing = new PosixDisk(Path.Combine(directory.Path, "nowhere"));
         Assert.Throws<DirectoryNotFoundException>(() => missing.ListFiles());
         Assert.ThrowsAny<IOException>(missing.FlushDirectory);
         Assert.ThrowsAny<IOException>(() => missing.FreeBytes);
-        Assert.ThrowsAny<IOException>(() => missing.TryLock("lock"));
+        Assert.ThrowsAny<IOException>(() => missing.TryLockFile("lock"));
     }
 
     [Fact]
@@ -191,7 +191,7 @@ public sealed class PosixDiskTests
         var disk = new PosixDisk(directory.Path);
         foreach (var name in new[] { "", "../up", "a/b" })
         {
-            Assert.Throws<ArgumentException>(() => disk.Create(name));
+            Assert.Throws<ArgumentException>(() => disk.CreateFile(name));
         }
     }
 
@@ -199,7 +199,7 @@ public sealed class PosixDiskTests
     public void SetLength_truncates_and_extends_with_zeros()
     {
         using var directory = new TempDirectory();
-        using var file = new PosixDisk(directory.Path).Create("file");
+        using var file = new PosixDisk(directory.Path).CreateFile("file");
         file.Write(0, "hello"u8);
         file.SetLength(3);
         file.SetLength(5);

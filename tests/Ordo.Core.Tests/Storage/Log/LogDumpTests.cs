@@ -5,27 +5,27 @@ public sealed class LogDumpTests
     [Fact]
     public void Dump_lists_segments_records_and_the_end_without_writing()
     {
-        var disk = TestLog.CreateDisk(records: 100);
+        var disk = TestLog.CreateDiskWithRecords(records: 100);
         var operationsBefore = disk.OperationCount;
         var items = LogDump.Read(disk).ToList();
         Assert.Equal(operationsBefore, disk.OperationCount);
-        Assert.Equal(2, items.OfType<SegmentItem>().Count());
+        Assert.Equal(2, items.OfType<ScannedSegment>().Count());
         Assert.Equal(
             Enumerable.Range(1, 100).Select(i => (ulong)i),
-            items.OfType<RecordItem>().Select(record => record.RecordNumber)
+            items.OfType<ScannedRecord>().Select(record => record.RecordNumber)
         );
-        Assert.All(items.OfType<RecordItem>(), record =>
+        Assert.All(items.OfType<ScannedRecord>(), record =>
             Assert.Equal(record.RecordNumber - 1, record.LastFlushedRecordNumber)
         );
-        var secondSegment = items.OfType<SegmentItem>().Last();
-        Assert.Equal(new SegmentItem("wal-0000000000000002.log", TestLog.Identity, 2, 57, 4096), secondSegment);
+        var secondSegment = items.OfType<ScannedSegment>().Last();
+        Assert.Equal(new ScannedSegment("wal-0000000000000002.log", TestLog.Identity, 2, 57, 4096), secondSegment);
         Assert.Equal(new LogEndItem("wal-0000000000000002.log", 64 + (44 * 72), 101, 0, false), items[^1]);
     }
 
     [Fact]
     public void Dump_reports_a_torn_tail()
     {
-        var disk = TestLog.CreateDisk(records: 3);
+        var disk = TestLog.CreateDiskWithRecords(records: 3);
         disk.FlipBits("wal-0000000000000001.log", 64 + (2 * 72) + 50, 1);
         Assert.Equal(new LogEndItem("wal-0000000000000001.log", 64 + (2 * 72), 3, 72, true), LogDump.Read(disk).Last());
     }
@@ -33,10 +33,10 @@ public sealed class LogDumpTests
     [Fact]
     public void Dump_lists_valid_records_and_then_the_corruption()
     {
-        var disk = TestLog.CreateDisk(records: 100);
+        var disk = TestLog.CreateDiskWithRecords(records: 100);
         disk.FlipBits("wal-0000000000000001.log", 64 + (9 * 72) + 50, 1);
         var items = LogDump.Read(disk).ToList();
-        Assert.Equal(9, items.OfType<RecordItem>().Count());
+        Assert.Equal(9, items.OfType<ScannedRecord>().Count());
         var errorItem = Assert.IsType<LogErrorItem>(items[^1]);
         Assert.Equal(("wal-0000000000000001.log", 64 + (9 * 72)), (errorItem.FileName, errorItem.Offset));
         Assert.IsType<CorruptLogException>(errorItem.Error);
@@ -45,10 +45,10 @@ public sealed class LogDumpTests
     [Fact]
     public void Dump_lists_the_segments_before_a_corrupt_header()
     {
-        var disk = TestLog.CreateDisk(records: 100);
+        var disk = TestLog.CreateDiskWithRecords(records: 100);
         disk.FlipBits("wal-0000000000000002.log", 20, 1);
         var items = LogDump.Read(disk).ToList();
-        Assert.Equal(56, items.OfType<RecordItem>().Count());
+        Assert.Equal(56, items.OfType<ScannedRecord>().Count());
         Assert.Equal("wal-0000000000000002.log", Assert.IsType<LogErrorItem>(items[^1]).FileName);
     }
 

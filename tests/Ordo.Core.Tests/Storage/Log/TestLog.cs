@@ -33,7 +33,7 @@ internal static class TestLog
         );
     }
 
-    public static List<RecoveredRecord> Recover(IDisk disk, WalOptions? options = null)
+    public static List<RecoveredRecord> RecoverRecords(IDisk disk, WalOptions? options = null)
     {
         using var log = Open(disk, out var recovered, options);
         return recovered;
@@ -61,7 +61,7 @@ internal static class TestLog
     }
 
     /// <summary>A log of that many records, each as <see cref="CreatePayload"/> makes it.</summary>
-    public static MemoryDisk CreateDisk(int records, int payloadBytes = 40, WalOptions? options = null)
+    public static MemoryDisk CreateDiskWithRecords(int records, int payloadBytes = 40, WalOptions? options = null)
     {
         var disk = new MemoryDisk();
         using var log = Open(disk, options);
@@ -73,7 +73,7 @@ internal static class TestLog
         return disk;
     }
 
-    public static List<RecordItem> ListRecords(IDisk disk) => [.. LogDump.Read(disk).OfType<RecordItem>()];
+    public static List<ScannedRecord> ListRecords(IDisk disk) => [.. LogDump.Read(disk).OfType<ScannedRecord>()];
 
     public static void AssertRecords(
         IEnumerable<RecoveredRecord> recovered,
@@ -94,4 +94,4 @@ internal static class TestLog
     }
 }
 
-internal sealed record RecoveredRecord(ulong Number, ulong Generation, byte[] Payload);
+internal sealed record RecoveredRecord(ulong Number, ulong SegmentGeneration, byte[] Payload);

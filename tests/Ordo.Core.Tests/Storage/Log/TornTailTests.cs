@@ -7,8 +7,8 @@ public sealed class TornTailTests
     [Fact]
     public void Last_record_truncated_at_any_byte_is_dropped()
     {
-        var original = TestLog.CreateDisk(records: 3).ReadAllBytes(FirstSegment);
-        var last = TestLog.ListRecords(TestLog.CreateDisk(records: 3))[^1];
+        var original = TestLog.CreateDiskWithRecords(records: 3).ReadAllBytes(FirstSegment);
+        var last = TestLog.ListRecords(TestLog.CreateDiskWithRecords(records: 3))[^1];
         for (var keptBytes = (int)last.Offset; keptBytes < last.Offset + 32 + 40; keptBytes++)
         {
             var torn = original.ToArray();
@@ -20,8 +20,8 @@ public sealed class TornTailTests
     [Fact]
     public void Last_record_with_any_corrupt_byte_is_dropped()
     {
-        var original = TestLog.CreateDisk(records: 3).ReadAllBytes(FirstSegment);
-        var last = TestLog.ListRecords(TestLog.CreateDisk(records: 3))[^1];
+        var original = TestLog.CreateDiskWithRecords(records: 3).ReadAllBytes(FirstSegment);
+        var last = TestLog.ListRecords(TestLog.CreateDiskWithRecords(records: 3))[^1];
         for (var offset = (int)last.Offset; offset < last.Offset + 32 + 40; offset++)
         {
             var torn = original.ToArray();
@@ -33,7 +33,7 @@ public sealed class TornTailTests
     [Fact]
     public void Last_record_with_any_missing_sector_is_dropped()
     {
-        var disk = TestLog.CreateDisk(records: 3, payloadBytes: 1200);
+        var disk = TestLog.CreateDiskWithRecords(records: 3, payloadBytes: 1200);
         var original = disk.ReadAllBytes(FirstSegment);
         var last = TestLog.ListRecords(disk)[^1];
         var firstSector = (int)last.Offset / 512;
@@ -58,25 +58,25 @@ public sealed class TornTailTests
     [Fact]
     public void Torn_record_that_embeds_a_later_record_is_still_a_torn_tail()
     {
-        var laterRecord = TestLog.CreateDisk(records: 3).ReadAllBytes(FirstSegment)[208..280];
-        var disk = TestLog.CreateDisk(records: 1);
+        var laterRecord = TestLog.CreateDiskWithRecords(records: 3).ReadAllBytes(FirstSegment)[208..280];
+        var disk = TestLog.CreateDiskWithRecords(records: 1);
         using (var log = TestLog.Open(disk))
         {
             TestLog.Append(log, laterRecord);
         }
 
         disk.FlipBits(FirstSegment, 64 + 72, 1);
-        TestLog.AssertRecords(TestLog.Recover(disk), 1, 1);
+        TestLog.AssertRecords(TestLog.RecoverRecords(disk), 1, 1);
     }
 
     [Fact]
     public void Segment_is_zeroed_after_the_truncation_point()
     {
-        var disk = TestLog.CreateDisk(records: 3);
+        var disk = TestLog.CreateDiskWithRecords(records: 3);
         var last = TestLog.ListRecords(disk)[^1];
         disk.FlipBits(FirstSegment, last.Offset + 40, 0xFF);
         disk.FlipBits(FirstSegment, 4000, 0xFF);
-        TestLog.Recover(disk);
+        TestLog.RecoverRecords(disk);
         Assert.All(disk.ReadAllBytes(FirstSegment)[(int)last.Offset..], value => Assert.Equal(0, value));
     }
 
@@ -85,7 +85,7 @@ public sealed class TornTailTests
     {
         SeededTestRunner.Run(50, 50, random =>
         {
-            var disk = TestLog.CreateDisk(records: 3);
+            var disk = TestLog.CreateDiskWithRecords(records: 3);
             disk.FlipBits(FirstSegment, TestLog.ListRecords(disk)[^1].Offset + 40, 0xFF);
             TestLog.Open(disk);
             disk.SimulatePowerLoss(random);
@@ -104,6 +104,6 @@ public sealed class TornTailTests
             Assert.Equal(4UL, TestLog.Append(log, TestLog.CreatePayload(4, payloadBytes)).RecordNumber);
         }
 
-        TestLog.AssertRecords(TestLog.Recover(disk), 1, 4, payloadBytes);
+        TestLog.AssertRecords(TestLog.RecoverRecords(disk), 1, 4, payloadBytes);
     }
 }

@@ -8,7 +8,7 @@ public sealed class WalCorruptionTests
     [Fact]
     public void Flipped_bit_before_the_last_record_is_reported_with_file_and_offset()
     {
-        var disk = TestLog.CreateDisk(records: 5);
+        var disk = TestLog.CreateDiskWithRecords(records: 5);
         var records = TestLog.ListRecords(disk);
         for (var offset = 0; offset < records[^1].Offset; offset++)
         {
@@ -22,13 +22,13 @@ public sealed class WalCorruptionTests
             }
         }
 
-        TestLog.AssertRecords(TestLog.Recover(disk), 1, 5);
+        TestLog.AssertRecords(TestLog.RecoverRecords(disk), 1, 5);
     }
 
     [Fact]
     public void Detects_a_flipped_bit_in_any_record_of_an_earlier_segment()
     {
-        var disk = TestLog.CreateDisk(records: 100);
+        var disk = TestLog.CreateDiskWithRecords(records: 100);
         foreach (var record in TestLog.ListRecords(disk).Where(record => record.FileName == FirstSegment))
         {
             for (var offset = record.Offset; offset < record.Offset + 32 + 40; offset++)
@@ -44,7 +44,7 @@ public sealed class WalCorruptionTests
     [Fact]
     public void Detects_corruption_even_if_the_next_record_is_torn()
     {
-        var disk = TestLog.CreateDisk(records: 5);
+        var disk = TestLog.CreateDiskWithRecords(records: 5);
         var records = TestLog.ListRecords(disk);
         disk.FlipBits(FirstSegment, records[3].Offset + 8, 1);
         disk.FlipBits(FirstSegment, records[4].Offset + 60, 1);
@@ -52,20 +52,20 @@ public sealed class WalCorruptionTests
     }
 
     [Fact]
-    public void Detects_a_flipped_bit_in_the_last_record_of_a_sealed_log()
+    public void Detects_a_flipped_bit_in_the_record_before_a_tail_marker()
     {
-        var disk = TestLog.CreateDisk(records: 5);
+        var disk = TestLog.CreateDiskWithRecords(records: 5);
         using (var log = TestLog.Open(disk))
         {
-            log.SealTail();
-            log.SealTail();
+            log.AppendTailMarker();
+            log.AppendTailMarker();
             Assert.Equal(6UL, log.LastRecordNumber);
         }
 
         using (var log = TestLog.Open(disk, out var recovered))
         {
             TestLog.AssertRecords(recovered, 1, 5);
-            log.SealTail();
+            log.AppendTailMarker();
             Assert.Equal(6UL, log.LastRecordNumber);
         }
 
@@ -79,20 +79,20 @@ public sealed class WalCorruptionTests
     }
 
     [Fact]
-    public void Sealing_never_starts_a_new_segment()
+    public void Tail_marker_never_starts_a_new_segment()
     {
         using var log = TestLog.Open(new MemoryDisk(), TestLog.SmallOptions with { MaxPayloadBytes = 4000 });
-        log.SealTail();
+        log.AppendTailMarker();
         Assert.Equal(0UL, log.LastRecordNumber);
         TestLog.Append(log, new byte[4000]);
-        log.SealTail();
+        log.AppendTailMarker();
         Assert.Equal((1UL, 1), (log.LastRecordNumber, log.SegmentCount));
     }
 
     [Fact]
     public void Corruption_message_states_the_cause_and_the_remedy()
     {
-        var disk = TestLog.CreateDisk(records: 5);
+        var disk = TestLog.CreateDiskWithRecords(records: 5);
         disk.FlipBits(FirstSegment, TestLog.ListRecords(disk)[1].Offset + 50, 1);
         var exception = Assert.Throws<CorruptLogException>(() => TestLog.Open(disk));
         Assert.Equal(
@@ -105,7 +105,7 @@ public sealed class WalCorruptionTests
     [Fact]
     public void Opening_a_corrupt_log_does_not_modify_it()
     {
-        var disk = TestLog.CreateDisk(records: 100);
+        var disk = TestLog.CreateDiskWithRecords(records: 100);
         disk.FlipBits(FirstSegment, 100, 1);
         var operationsBefore = disk.OperationCount;
         Assert.Throws<CorruptLogException>(() => TestLog.Open(disk));
@@ -115,8 +115,8 @@ public sealed class WalCorruptionTests
     [Fact]
     public void Detects_a_missing_middle_segment()
     {
-        var disk = TestLog.CreateDisk(records: 200);
-        disk.Delete(SecondSegment);
+        var disk = TestLog.CreateDiskWithRecords(records: 200);
+        disk.DeleteFile(SecondSegment);
         var exception = Assert.Throws<CorruptLogException>(() => TestLog.Open(disk));
         Assert.Equal("wal-0000000000000003.log", exception.FileName);
         Assert.Contains(SecondSegment, exception.Message, StringComparison.Ordinal);
@@ -125,16 +125,16 @@ public sealed class WalCorruptionTests
     [Fact]
     public void Detects_a_renamed_segment()
     {
-        var disk = TestLog.CreateDisk(records: 100);
-        disk.Rename(SecondSegment, "wal-0000000000000003.log");
-        disk.Rename(FirstSegment, SecondSegment);
+        var disk = TestLog.CreateDiskWithRecords(records: 100);
+        disk.RenameFile(SecondSegment, "wal-0000000000000003.log");
+        disk.RenameFile(FirstSegment, SecondSegment);
         Assert.Equal(SecondSegment, Assert.Throws<CorruptLogException>(() => TestLog.Open(disk)).FileName);
     }
 
     [Fact]
     public void Detects_a_segment_truncated_at_any_byte()
     {
-        var original = TestLog.CreateDisk(records: 5).ReadAllBytes(FirstSegment);
+        var original = TestLog.CreateDiskWithRecords(records: 5).ReadAllBytes(FirstSegment);
         for (var length = 0; length < original.Length; length++)
         {
             var disk = new MemoryDisk();
@@ -147,8 +147,8 @@ public sealed class WalCorruptionTests
     public void Detects_a_segment_replaced_by_a_stale_copy()
     {
         // A whole segment put back from an older copy of the directory.
-        var staleSegment = TestLog.CreateDisk(records: 20).ReadAllBytes(FirstSegment);
-        var disk = TestLog.CreateDisk(records: 100);
+        var staleSegment = TestLog.CreateDiskWithRecords(records: 20).ReadAllBytes(FirstSegment);
+        var disk = TestLog.CreateDiskWithRecords(records: 100);
         disk.SetFileContent(FirstSegment, staleSegment);
         var exception = Assert.Throws<CorruptLogException>(() => TestLog.Open(disk));
         Assert.Contains("record 21 is missing", exception.Message, StringComparison.Ordinal);

@@ -11,8 +11,8 @@ public sealed class WalCrashTests
     [Fact]
     public void Random_crashes_lose_no_flushed_records_and_add_none() =>
         SeededTestRunner.Run(
-            TestRun.ChooseRounds(defaultTier: 500, higherTiers: 3000),
-            TestRun.ChooseRounds(defaultTier: 500, higherTiers: 1000),
+            TestRun.ChooseRoundCountByTier(defaultTier: 500, higherTiers: 3000),
+            TestRun.ChooseRoundCountByTier(defaultTier: 500, higherTiers: 1000),
             random => new CrashScenario(random).Run()
         );
 
@@ -21,10 +21,10 @@ public sealed class WalCrashTests
         private readonly MemoryDisk _disk = new();
 
         /// <summary>The records that must be there: flushed and not released.</summary>
-        private readonly SortedDictionary<ulong, byte[]> _flushed = [];
+        private readonly SortedDictionary<ulong, byte[]> _flushedPayloads = [];
 
         /// <summary>Where flushed records went, to know what a release frees.</summary>
-        private readonly Dictionary<ulong, ulong> _generations = [];
+        private readonly Dictionary<ulong, ulong> _segmentGenerationByRecord = [];
 
         private ulong _lastRecordNumber;
         private byte[]? _inFlightPayload;
@@ -68,9 +68,9 @@ public sealed class WalCrashTests
         private void AssertRecovered(List<RecoveredRecord> recovered)
         {
             var expected = recovered.Count > 0 ? recovered[0].Number : _lastRecordNumber + 1;
-            if (_flushed.Count > 0)
+            if (_flushedPayloads.Count > 0)
             {
-                Assert.True(expected <= _flushed.Keys.First(), "A flushed record is missing at the start.");
+                Assert.True(expected <= _flushedPayloads.Keys.First(), "A flushed record is missing at the start.");
             }
 
             foreach (var record in recovered)
@@ -80,9 +80,9 @@ public sealed class WalCrashTests
                 {
                     Assert.Equal(_lastRecordNumber + 1, record.Number);
                     Assert.Equal(_inFlightPayload, record.Payload);
-                    RecordFlushed(record.Number, record.Generation, record.Payload);
+                    TrackFlushedRecord(record.Number, record.SegmentGeneration, record.Payload);
                 }
-                else if (_flushed.TryGetValue(record.Number, out var payload))
+                else if (_flushedPayloads.TryGetValue(record.Number, out var payload))
                 {
                     Assert.Equal(payload, record.Payload);
                 }
@@ -92,10 +92,10 @@ public sealed class WalCrashTests
             _inFlightPayload = null;
         }
 
-        private void RecordFlushed(ulong number, ulong generation, byte[] payload)
+        private void TrackFlushedRecord(ulong number, ulong generation, byte[] payload)
         {
-            _flushed[number] = payload;
-            _generations[number] = generation;
+            _flushedPayloads[number] = payload;
+            _segmentGenerationByRecord[number] = generation;
             _lastRecordNumber = number;
         }
 
@@ -130,20 +130,23 @@ public sealed class WalCrashTests
             _inFlightPayload = CreateRandomPayload();
             var position = log.Write(_inFlightPayload);
             log.Flush();
-            RecordFlushed(position.RecordNumber, position.Generation, _inFlightPayload);
+            TrackFlushedRecord(position.RecordNumber, position.SegmentGeneration, _inFlightPayload);
             _inFlightPayload = null;
         }
 
         private void ReleaseSegments(WriteAheadLog log)
         {
-            var cutoffGeneration = (ulong)random.NextInRange((long)log.OldestGeneration, (long)log.ActiveGeneration);
+            var cutoffGeneration = (ulong)
+                random.NextInRange((long)log.OldestSegmentGeneration, (long)log.ActiveSegmentGeneration);
             foreach (
-                var number in _flushed
-                    .Keys.Where(number => _generations[number] < cutoffGeneration && number != _lastRecordNumber)
+                var number in _flushedPayloads
+                    .Keys.Where(number =>
+                        _segmentGenerationByRecord[number] < cutoffGeneration && number != _lastRecordNumber
+                    )
                     .ToList()
             )
             {
-                _flushed.Remove(number);
+                _flushedPayloads.Remove(number);
             }
 
             log.ReleaseSegmentsBefore(cutoffGeneration);

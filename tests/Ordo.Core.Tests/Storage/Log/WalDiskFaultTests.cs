@@ -26,20 +26,20 @@ public sealed class WalDiskFaultTests
             AssertFailed(log);
 
             disk.SimulateProcessKill();
-            TestLog.AssertRecords(TestLog.Recover(disk), 1, partialBytes < 72 ? 1UL : 2UL);
+            TestLog.AssertRecords(TestLog.RecoverRecords(disk), 1, partialBytes < 72 ? 1UL : 2UL);
         }
     }
 
     [Fact]
     public void Every_call_fails_after_a_failed_release_or_preallocation()
     {
-        var disk = TestLog.CreateDisk(records: 100);
+        var disk = TestLog.CreateDiskWithRecords(records: 100);
         using var log = TestLog.Open(disk);
         disk.InjectFlushFailure();
-        Assert.Throws<WalFailedException>(() => log.ReleaseSegmentsBefore(log.ActiveGeneration));
+        Assert.Throws<WalFailedException>(() => log.ReleaseSegmentsBefore(log.ActiveSegmentGeneration));
         AssertFailed(log);
 
-        disk = TestLog.CreateDisk(records: 3);
+        disk = TestLog.CreateDiskWithRecords(records: 3);
         using var secondLog = TestLog.Open(disk);
         disk.InjectPermanentFailure(0);
         Assert.Throws<WalFailedException>(() => secondLog.PreallocateSpareSegment());
@@ -61,10 +61,10 @@ public sealed class WalDiskFaultTests
             }
 
             disk.SimulateProcessKill();
-            var recovered = TestLog.Recover(disk);
+            var recovered = TestLog.RecoverRecords(disk);
             TestLog.AssertRecords(recovered, 1, 2);
             disk.SimulatePowerLoss(random);
-            TestLog.AssertRecords(TestLog.Recover(disk), 1, 2);
+            TestLog.AssertRecords(TestLog.RecoverRecords(disk), 1, 2);
         });
     }
 
@@ -77,7 +77,7 @@ public sealed class WalDiskFaultTests
             disk.InjectPermanentFailure(failAfter);
             var flushed = WriteUntilFailure(disk, records: 200);
             disk.SimulateProcessKill();
-            var recovered = TestLog.Recover(disk);
+            var recovered = TestLog.RecoverRecords(disk);
             Assert.InRange((ulong)recovered.Count, flushed, flushed + 1);
             TestLog.AssertRecords(recovered, 1, (ulong)recovered.Count);
             if (flushed == 200)

@@ -43,7 +43,7 @@ public sealed class WalDiskFullTests
         Assert.False(log.HasCapacityFor(40));
         Assert.Equal(SpareSegmentState.Ready, log.PreallocateSpareSegment());
         Assert.True(log.HasCapacityFor(2048));
-        Assert.Equal(2UL, TestLog.Append(log, new byte[2048]).Generation);
+        Assert.Equal(2UL, TestLog.Append(log, new byte[2048]).SegmentGeneration);
     }
 
     [Fact]
@@ -78,13 +78,13 @@ public sealed class WalDiskFullTests
         var disk = new MemoryDisk(capacityBytes: 4000);
         Assert.Throws<DiskFullException>(() => TestLog.Open(disk));
         disk.CapacityBytes = 5000;
-        Assert.Empty(TestLog.Recover(disk));
+        Assert.Empty(TestLog.RecoverRecords(disk));
     }
 
     [Fact]
     public void Log_recovers_and_appends_on_a_full_disk()
     {
-        var disk = TestLog.CreateDisk(records: 3);
+        var disk = TestLog.CreateDiskWithRecords(records: 3);
         disk.CapacityBytes = 1;
         using var log = TestLog.Open(disk, out var recovered);
         TestLog.AssertRecords(recovered, 1, 3);

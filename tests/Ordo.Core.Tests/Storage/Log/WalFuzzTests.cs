@@ -20,7 +20,7 @@ public sealed class WalFuzzTests
                     disk.SetFileContent(name, bytes ?? []);
                 }
 
-                Assert.IsAssignableFrom<CorruptFileException>(CaptureException(() => TestLog.Recover(disk)));
+                Assert.IsAssignableFrom<CorruptFileException>(CaptureException(() => TestLog.RecoverRecords(disk)));
                 Assert.IsAssignableFrom<CorruptFileException>(
                     CaptureException(() => SnapshotStore.Open(disk, TestLog.Identity))
                 );
@@ -39,14 +39,14 @@ public sealed class WalFuzzTests
             new SegmentHeader(TestLog.Identity, 1, 1, 4096).Write(segment);
             var disk = new MemoryDisk();
             disk.SetFileContent(SegmentFileName.ForSegment(1), segment);
-            Assert.Empty(TestLog.Recover(disk));
+            Assert.Empty(TestLog.RecoverRecords(disk));
         });
 
     [Fact]
     public void Mutated_log_yields_written_records_or_a_typed_error() => SeededTestRunner.Run(2000, 1000, random =>
         {
             var disk = CreateCorruptDisk(random);
-            if (CaptureException(() => AssertRecovered(TestLog.Recover(disk))) is { } failure)
+            if (CaptureException(() => AssertRecovered(TestLog.RecoverRecords(disk))) is { } failure)
             {
                 Assert.IsAssignableFrom<StorageException>(failure);
                 Assert.DoesNotContain('\n', failure.Message);
@@ -54,13 +54,13 @@ public sealed class WalFuzzTests
             }
             else
             {
-                AssertRecovered(TestLog.Recover(disk));
+                AssertRecovered(TestLog.RecoverRecords(disk));
             }
         });
 
     private static byte[][] CreateSegments()
     {
-        var disk = TestLog.CreateDisk(records: 150);
+        var disk = TestLog.CreateDiskWithRecords(records: 150);
         return
         [
             .. disk.ListFiles().Where(name => SegmentFileName.TryParseSegment(name, out _)).Select(disk.ReadAllBytes),
@@ -73,7 +73,7 @@ public sealed class WalFuzzTests
         for (var mutations = 1 + random.Next(3); mutations > 0; mutations--)
         {
             var index = random.Next(files.Count);
-            files[index] = Mutate(files[index], files[random.Next(files.Count)], random);
+            files[index] = MutateFile(files[index], files[random.Next(files.Count)], random);
         }
 
         var disk = new MemoryDisk();
@@ -85,7 +85,7 @@ public sealed class WalFuzzTests
         return disk;
     }
 
-    private static byte[] Mutate(byte[] file, byte[] other, SeededRandom random)
+    private static byte[] MutateFile(byte[] file, byte[] other, SeededRandom random)
     {
         var start = random.Next(file.Length + 1);
         var length = random.Next(Math.Min(file.Length - start, 600) + 1);

@@ -38,7 +38,7 @@ public sealed class WalScrubTests
     [Fact]
     public void Scrub_detects_any_changed_byte()
     {
-        var disk = TestLog.CreateDisk(records: 5);
+        var disk = TestLog.CreateDiskWithRecords(records: 5);
         using var log = TestLog.Open(disk);
         var records = TestLog.ListRecords(disk);
         for (var offset = 0; offset < records[^1].Offset + 72; offset++)
@@ -83,10 +83,10 @@ public sealed class WalScrubTests
         TestLog.Append(log, TestLog.CreatePayload(1));
         log.MarkSegmentCorrupt(FirstSegment);
         Assert.True(log.IsActiveSegmentCorrupt);
-        Assert.Equal(1UL, TestLog.Append(log, TestLog.CreatePayload(2)).Generation); // No other one is ready.
+        Assert.Equal(1UL, TestLog.Append(log, TestLog.CreatePayload(2)).SegmentGeneration); // No other one is ready.
         while (log.PreallocateSpareSegment() != SpareSegmentState.Ready) { }
 
-        Assert.Equal(2UL, TestLog.Append(log, TestLog.CreatePayload(3)).Generation);
+        Assert.Equal(2UL, TestLog.Append(log, TestLog.CreatePayload(3)).SegmentGeneration);
         Assert.False(log.IsActiveSegmentCorrupt);
         log.ReleaseSegmentsBefore(2);
         Assert.Equal(["wal-0000000000000002.log"], disk.ListFiles());

@@ -7,16 +7,16 @@ public sealed class WriteAheadLogTests
     [Fact]
     public void Flushed_records_are_recovered_in_order()
     {
-        var disk = TestLog.CreateDisk(records: 200);
-        TestLog.AssertRecords(TestLog.Recover(disk), 1, 200);
+        var disk = TestLog.CreateDiskWithRecords(records: 200);
+        TestLog.AssertRecords(TestLog.RecoverRecords(disk), 1, 200);
     }
 
     [Fact]
     public void New_log_stays_empty_across_restarts()
     {
         var disk = new MemoryDisk();
-        Assert.Empty(TestLog.Recover(disk));
-        Assert.Empty(TestLog.Recover(disk));
+        Assert.Empty(TestLog.RecoverRecords(disk));
+        Assert.Empty(TestLog.RecoverRecords(disk));
         Assert.Equal(["wal-0000000000000001.log"], disk.ListFiles());
     }
 
@@ -33,7 +33,7 @@ public sealed class WriteAheadLogTests
             }
         }
 
-        var recovered = TestLog.Recover(disk, options);
+        var recovered = TestLog.RecoverRecords(disk, options);
         Assert.Equal(options.MaxPayloadBytes, recovered.Count);
         Assert.All(recovered, record =>
             Assert.Equal(TestLog.CreatePayload(record.Number, (int)record.Number), record.Payload)
@@ -56,7 +56,7 @@ public sealed class WriteAheadLogTests
             }
         }
 
-        TestLog.AssertRecords(TestLog.Recover(disk), 1, 100);
+        TestLog.AssertRecords(TestLog.RecoverRecords(disk), 1, 100);
     }
 
     [Fact]
@@ -88,27 +88,27 @@ public sealed class WriteAheadLogTests
         Assert.False(log.NeedsNewSegment(1900));
         Assert.True(log.NeedsNewSegment(2000));
         Assert.Equal(new WalPosition(2, 2), TestLog.Append(log, new byte[2000]));
-        Assert.Equal((2, 2UL, 1UL), (log.SegmentCount, log.ActiveGeneration, log.OldestGeneration));
+        Assert.Equal((2, 2UL, 1UL), (log.SegmentCount, log.ActiveSegmentGeneration, log.OldestSegmentGeneration));
     }
 
     [Fact]
     public void Restart_continues_in_the_same_segment_with_the_next_number()
     {
-        var disk = TestLog.CreateDisk(records: 3);
+        var disk = TestLog.CreateDiskWithRecords(records: 3);
         for (ulong number = 4; number <= 100; number++)
         {
             using var log = TestLog.Open(disk);
             Assert.Equal(number, TestLog.Append(log, TestLog.CreatePayload(number)).RecordNumber);
         }
 
-        TestLog.AssertRecords(TestLog.Recover(disk), 1, 100);
+        TestLog.AssertRecords(TestLog.RecoverRecords(disk), 1, 100);
         Assert.Equal(2, disk.ListFiles().Count(name => name.StartsWith("wal-", StringComparison.Ordinal)));
     }
 
     [Fact]
     public void Options_can_change_between_restarts()
     {
-        var disk = TestLog.CreateDisk(records: 100);
+        var disk = TestLog.CreateDiskWithRecords(records: 100);
         var largerOptions = new WalOptions
         {
             SegmentBytes = 16384,
@@ -118,11 +118,11 @@ public sealed class WriteAheadLogTests
         using (var log = TestLog.Open(disk, largerOptions))
         {
             TestLog.Append(log, new byte[10_000]);
-            log.ReleaseSegmentsBefore(log.ActiveGeneration);
+            log.ReleaseSegmentsBefore(log.ActiveSegmentGeneration);
         }
 
-        Assert.Equal(101UL, Assert.Single(TestLog.Recover(disk, largerOptions)).Number);
-        Assert.Equal(101UL, Assert.Single(TestLog.Recover(disk)).Number);
+        Assert.Equal(101UL, Assert.Single(TestLog.RecoverRecords(disk, largerOptions)).Number);
+        Assert.Equal(101UL, Assert.Single(TestLog.RecoverRecords(disk)).Number);
     }
 
     [Fact]
@@ -156,7 +156,7 @@ public sealed class WriteAheadLogTests
             TestLog.Append(log, "b"u8);
         }
 
-        Assert.Equal([1UL, 3UL], TestLog.Recover(disk).Select(record => record.Number));
+        Assert.Equal([1UL, 3UL], TestLog.RecoverRecords(disk).Select(record => record.Number));
     }
 
     [Fact]
@@ -169,26 +169,26 @@ public sealed class WriteAheadLogTests
             var position = TestLog.Append(log, TestLog.CreatePayload(number));
             if (number % 100 == 0)
             {
-                log.ReleaseSegmentsBefore(position.Generation);
+                log.ReleaseSegmentsBefore(position.SegmentGeneration);
                 Assert.Equal(1, log.SegmentCount);
                 Assert.InRange(log.DiskBytes, 4096, 3 * 4096);
                 Assert.Equal(log.DiskBytes, disk.ListFiles().Sum(name => disk.ReadAllBytes(name).Length));
             }
         }
 
-        Assert.True(log.ActiveGeneration > 50);
+        Assert.True(log.ActiveSegmentGeneration > 50);
     }
 
     [Fact]
     public void Segment_with_the_newest_record_is_never_released()
     {
-        var disk = TestLog.CreateDisk(records: 100);
+        var disk = TestLog.CreateDiskWithRecords(records: 100);
         using (var log = TestLog.Open(disk))
         {
             log.ReleaseSegmentsBefore(ulong.MaxValue);
         }
 
-        Assert.Equal(100UL, TestLog.Recover(disk)[^1].Number);
+        Assert.Equal(100UL, TestLog.RecoverRecords(disk)[^1].Number);
     }
 
     [Fact]
@@ -202,7 +202,7 @@ public sealed class WriteAheadLogTests
         {
             using var log = TestLog.Open(disk, out var recovered);
             Assert.Equal(written, recovered.Count == 0 ? 0 : recovered[^1].Number);
-            log.ReleaseSegmentsBefore(log.ActiveGeneration);
+            log.ReleaseSegmentsBefore(log.ActiveSegmentGeneration);
             for (var i = 0; i < run % 7; i++)
             {
                 written = TestLog.Append(log, new byte[500]).RecordNumber;
@@ -218,20 +218,20 @@ public sealed class WriteAheadLogTests
     public void Generation_in_the_checksum_invalidates_stale_records()
     {
         // The worst case: the new use of the segment starts with the very record number that the old one started with.
-        var staleSegment = TestLog.CreateDisk(records: 20).ReadAllBytes("wal-0000000000000001.log");
+        var staleSegment = TestLog.CreateDiskWithRecords(records: 20).ReadAllBytes("wal-0000000000000001.log");
         foreach (var (generation, records) in new[] { (1UL, 20), (2UL, 0) })
         {
             var disk = new MemoryDisk();
             new SegmentHeader(TestLog.Identity, generation, FirstRecordNumber: 1, 4096).Write(staleSegment);
             disk.SetFileContent(SegmentFileName.ForSegment(generation), staleSegment);
-            Assert.Equal(records, TestLog.Recover(disk).Count);
+            Assert.Equal(records, TestLog.RecoverRecords(disk).Count);
         }
     }
 
     [Fact]
     public void Rejects_the_log_of_another_cluster_or_member()
     {
-        var disk = TestLog.CreateDisk(records: 3);
+        var disk = TestLog.CreateDiskWithRecords(records: 3);
         var otherMember = TestLog.Identity with { Member = new MemberId(3) };
         var otherCluster = TestLog.Identity with { ClusterId = Guid.Parse("99999999-0000-0000-0000-000000000000") };
         var exception = Assert.Throws<IdentityMismatchException>(() => TestLog.Open(disk, identity: otherMember));
@@ -247,7 +247,7 @@ public sealed class WriteAheadLogTests
     [Fact]
     public void Rejects_a_newer_segment_format_without_modifying_it()
     {
-        var disk = TestLog.CreateDisk(records: 100);
+        var disk = TestLog.CreateDiskWithRecords(records: 100);
         var name = disk.ListFiles()[1];
         var bytes = disk.ReadAllBytes(name);
         new FilePrefix(FilePrefix.Segment.Magic, 7).Write(bytes);

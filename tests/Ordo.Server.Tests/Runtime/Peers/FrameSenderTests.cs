@@ -43,7 +43,7 @@ public sealed class FrameSenderTests : IDisposable
         var sender = new FrameSender(new NetworkStream(_senderSocket), _metrics, _connectionClosed);
         for (var i = 0; i < messageCount; i++)
         {
-            sender.Add(CreateMessage(i)); // 400 messages of 20 kB: far more than sockets hold, while nobody reads.
+            sender.Enqueue(CreateMessage(i)); // 400 messages of 20 kB: far more than sockets hold, while nobody reads.
             sender.Flush();
         }
 
@@ -62,7 +62,7 @@ public sealed class FrameSenderTests : IDisposable
         var sender = new FrameSender(new NetworkStream(_senderSocket), _metrics, _connectionClosed);
         for (var i = 0; i < 400; i++)
         {
-            sender.Add(CreateMessage(i));
+            sender.Enqueue(CreateMessage(i));
         }
 
         sender.Flush();
@@ -72,7 +72,7 @@ public sealed class FrameSenderTests : IDisposable
 
         Assert.NotNull(sender.SendError);
         Assert.True(_connectionClosed.IsCancellationRequested);
-        sender.Add(CreateMessage(1));
+        sender.Enqueue(CreateMessage(1));
         sender.Flush();
         Assert.True(sender.CloseAsync().IsCompletedSuccessfully);
     }
@@ -83,7 +83,7 @@ public sealed class FrameSenderTests : IDisposable
         var sender = new FrameSender(new NetworkStream(_senderSocket), _metrics, _connectionClosed);
         for (var i = 0; i < 400; i++)
         {
-            sender.Add(CreateMessage(i));
+            sender.Enqueue(CreateMessage(i));
         }
 
         sender.Flush();
@@ -94,7 +94,7 @@ public sealed class FrameSenderTests : IDisposable
     }
 
     private static ForwardedCommands CreateMessage(int number) =>
-        new(Incarnation: 1, FirstNumber: (ulong)number + 1, [new byte[20_000]]);
+        new(Incarnation: 1, FirstCommandNumber: (ulong)number + 1, [new byte[20_000]]);
 
     private async Task<List<ulong>> ReadMessageNumbersAsync(int messageCount)
     {
@@ -111,7 +111,7 @@ public sealed class FrameSenderTests : IDisposable
             var received = new ReadOnlySequence<byte>(bytes.WrittenMemory);
             while (FrameCodec.TryRead(ref received, out var payload) == FrameReadStatus.Complete)
             {
-                numbers.Add(Assert.IsType<ForwardedCommands>(MessageCodec.TryRead(payload)).FirstNumber);
+                numbers.Add(Assert.IsType<ForwardedCommands>(MessageCodec.TryRead(payload)).FirstCommandNumber);
             }
 
             var remaining = received.ToArray();

@@ -27,10 +27,10 @@ public sealed class HandshakeCodecTests
             Origin = new ClusterOrigin(1_800_000_000_000, IsBootstrapped: true, Guid.NewGuid()),
             MayBootstrap = true,
             DiscoveredClusterId = Guid.NewGuid(),
-            IsDiscovering = true,
+            IsDiscoveringCluster = true,
             HasLeader = true,
             IsLogEmpty = true,
-            NameHash = Guid.NewGuid(),
+            ClusterNameHash = Guid.NewGuid(),
         };
         Assert.Equal((handshake, null), RoundTrip(handshake with { IsAuthenticated = true, IsResponse = true }));
     }

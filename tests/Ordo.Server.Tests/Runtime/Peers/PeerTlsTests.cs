@@ -11,18 +11,18 @@ namespace Ordo.Server.Tests.Runtime;
 /// <summary>Members show each other certificates of one authority.</summary>
 public sealed class PeerTlsTests
 {
-    private const string Host = "ordo2";
+    private const string HostName = "ordo2";
 
     private static readonly DateTimeOffset Now = DateTimeOffset.UtcNow;
     private static readonly X509Certificate2 ClusterCa = CreateCa("CN=ours");
 
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Members_with_the_same_CA_trust_each_other()
     {
         var (error, isAccepted) = await DialAsync(
-            IssueCertificates(ClusterCa, Host, Now.AddDays(1)),
+            IssueCertificates(ClusterCa, HostName, Now.AddDays(1)),
             IssueCertificates(ClusterCa, "ordo1", Now.AddDays(1))
         );
         Assert.Equal((null, true), (error, isAccepted));
@@ -38,11 +38,11 @@ public sealed class PeerTlsTests
         );
         Assert.Equal(
             "its certificate has expired, or is not valid yet.",
-            (await DialAsync(IssueCertificates(ClusterCa, Host, Now.AddDays(-1)), dialer)).Error
+            (await DialAsync(IssueCertificates(ClusterCa, HostName, Now.AddDays(-1)), dialer)).Error
         );
         Assert.Equal(
             "its certificate is not of this cluster's authority (tls:ca).",
-            (await DialAsync(IssueCertificates(CreateCa("CN=theirs"), Host, Now.AddDays(1)), dialer)).Error
+            (await DialAsync(IssueCertificates(CreateCa("CN=theirs"), HostName, Now.AddDays(1)), dialer)).Error
         );
     }
 
@@ -52,7 +52,7 @@ public sealed class PeerTlsTests
         Assert.False(
             (
                 await DialAsync(
-                    IssueCertificates(ClusterCa, Host, Now.AddDays(1)),
+                    IssueCertificates(ClusterCa, HostName, Now.AddDays(1)),
                     IssueCertificates(CreateCa("CN=theirs"), "ordo1", Now.AddDays(1)),
                     trustedCa: ClusterCa
                 )
@@ -61,7 +61,7 @@ public sealed class PeerTlsTests
         Assert.False(
             (
                 await DialAsync(
-                    IssueCertificates(ClusterCa, Host, Now.AddDays(1)),
+                    IssueCertificates(ClusterCa, HostName, Now.AddDays(1)),
                     IssueCertificates(ClusterCa, "ordo1", Now.AddDays(-1))
                 )
             ).IsAccepted
@@ -69,7 +69,7 @@ public sealed class PeerTlsTests
         Assert.False(
             (
                 await DialAsync(
-                    IssueCertificates(ClusterCa, Host, Now.AddDays(1)),
+                    IssueCertificates(ClusterCa, HostName, Now.AddDays(1)),
                     IssueCertificates(ClusterCa, "shop", Now.AddDays(1), isUser: true)
                 )
             ).IsAccepted
@@ -87,15 +87,15 @@ public sealed class PeerTlsTests
         listener.Start();
         var accepting = AcceptAsync(listener, acceptor);
         using var client = new TcpClient();
-        await client.ConnectAsync((IPEndPoint)listener.LocalEndpoint, Token);
+        await client.ConnectAsync((IPEndPoint)listener.LocalEndpoint, Cancellation);
         string? error = null;
         try
         {
             await using var tlsStream = await PeerTls.AuthenticateAsClientAsync(
                 client.GetStream(),
-                Host,
+                HostName,
                 trustedCa is null ? dialer : dialer with { CaCertificates = [trustedCa] },
-                Token
+                Cancellation
             );
             return (null, await accepting);
         }
@@ -109,11 +109,14 @@ public sealed class PeerTlsTests
 
     private static async Task<bool> AcceptAsync(TcpListener listener, MemberCertificates certificates)
     {
-        using var client = await listener.AcceptTcpClientAsync(Token);
+        using var client = await listener.AcceptTcpClientAsync(Cancellation);
         await using var tlsStream = new SslStream(client.GetStream());
         try
         {
-            await tlsStream.AuthenticateAsServerAsync(certificates.CreateServerOptions(requireMember: true), Token);
+            await tlsStream.AuthenticateAsServerAsync(
+                certificates.CreateServerOptions(requireMember: true),
+                Cancellation
+            );
             return true;
         }
         catch (Exception failure) when (failure is AuthenticationException or IOException)

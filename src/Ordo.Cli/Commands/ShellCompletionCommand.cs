@@ -1,0 +1,88 @@
+using System.CommandLine;
+using Ordo.CommandLine;
+
+namespace Ordo.Cli.Commands;
+
+/// <summary><c>ordo completion</c>: what a shell needs to complete this program's verbs and options.</summary>
+/// <remarks>
+/// The scripts ask the program itself, by the directive <c>[suggest]</c> of System.CommandLine, and so never grow old.
+/// </remarks>
+internal static class ShellCompletionCommand
+{
+    private static readonly string[] Shells = ["bash", "zsh", "pwsh"];
+
+    /// <summary>Words before options, and options when no word fits; what only Windows types is left out.</summary>
+    private const string BashScript = """
+        # Completes ordo in bash:  source <(ordo completion bash)
+        _ordo() {
+          local line=${COMP_LINE:0:COMP_POINT} word=${COMP_WORDS[COMP_CWORD]} known words
+          known=$("${COMP_WORDS[0]/#\~\//$HOME/}" "[suggest:${#line}]" "$line" 2> /dev/null | grep -v -e '^/' -e '^-[?h]$')
+          [[ $word == -* ]] || words=$(grep -v '^-' <<< "$known")
+          mapfile -t COMPREPLY < <(compgen -W "${words:-$known}" -- "$word")
+        }
+        complete -o default -F _ordo ordo
+        """;
+
+    /// <summary>The same; zsh loads its completion only when a line of its configuration asks for it.</summary>
+    private const string ZshScript = """
+        # Completes ordo in zsh:  source <(ordo completion zsh)
+        (( $+functions[compdef] )) || { autoload -Uz compinit && compinit; }
+        _ordo() {
+          local line="${(j: :)words[1,CURRENT-1]} $PREFIX"
+          local -a known=(${(f)"$(${~words[1]} "[suggest:${#line}]" "$line" 2> /dev/null | grep -v -e '^/' -e '^-[?h]$')"})
+          local -a plain=(${known:#-*})
+          if [[ $PREFIX != -* ]] && (( $#plain )); then compadd -a plain; else compadd -a known || _files; fi
+        }
+        compdef _ordo ordo
+        """;
+
+    /// <summary>
+    /// The position counts from the first thing typed, which may be another command. No test tries this script.
+    /// </summary>
+    private const string PowerShellScript = """
+        # Completes ordo in PowerShell:  ordo completion pwsh | Out-String | Invoke-Expression
+        Register-ArgumentCompleter -Native -CommandName ordo -ScriptBlock {
+            param($word, $command, $position)
+            $position -= $command.Extent.StartOffset
+            $line = $command.ToString().PadRight($position).Substring(0, $position)
+            & $command.CommandElements[0].Value "[suggest:$position]" $line 2> $null |
+                Where-Object { $_ -like "$word*" -and $_ -notmatch '^(/|-[?h]$)' } |
+                ForEach-Object { [System.Management.Automation.CompletionResult]::new($_, $_, 'ParameterValue', $_) }
+        }
+        """;
+
+    public static CliCommand Create()
+    {
+        var shell = new Argument<string>("shell")
+        {
+            Description = "Which shell the script is for.",
+            HelpName = string.Join('|', Shells),
+            CustomParser = CliOptions.CreateValidatingParser(name =>
+                Shells.Contains(name) ? null : $"The shell must be {string.Join(" or ", Shells)}, not '{name}'"
+            ),
+        };
+        shell.CompletionSources.Add(Shells);
+        var command = new CliCommand(
+            "completion",
+            "Prints a script that completes verbs and options of ordo in a shell.",
+            "source <(ordo completion bash)",
+            "source <(ordo completion zsh)",
+            "ordo completion pwsh | Out-String | Invoke-Expression"
+        )
+        {
+            shell,
+        };
+        command.SetAction(parsed =>
+        {
+            Console.Out.WriteLine(
+                parsed.GetRequiredValue(shell) switch
+                {
+                    "bash" => BashScript,
+                    "zsh" => ZshScript,
+                    _ => PowerShellScript,
+                }
+            );
+        });
+        return command;
+    }
+}

@@ -1,0 +1,90 @@
+using Ordo.Server.Options;
+
+namespace Ordo.Cli;
+
+/// <summary>Finds environment variables that start with <c>ORDO_</c> and have no effect.</summary>
+/// <remarks>
+/// An unknown key in a file is an error. An unknown variable is only a warning, because the environment is shared with
+/// scripts and other programs. A warning never contains the value, which may be a secret.
+/// </remarks>
+internal static class EnvironmentVariableChecker
+{
+    private const string Prefix = "ORDO_";
+
+    /// <summary>The prefix of the section <c>Ordo</c> in the configuration of a .NET application.</summary>
+    private const string DotNetConfigurationPrefix = "ORDO__";
+
+    /// <summary>The most inserted, deleted or replaced characters that still count as a misspelling.</summary>
+    private const int MaxEditDistance = 2;
+
+    /// <summary>The variables that commands read, as opposed to the settings of a member.</summary>
+    private static readonly string[] CommandVariables =
+    [
+        "ORDO_SERVER",
+        "ORDO_TOKEN",
+        "ORDO_CERTIFICATE",
+        "ORDO_CERTIFICATE_KEY",
+        "ORDO_CHORD_NODE",
+        "ORDO_OLYMPICS_AUTH_ID",
+    ];
+
+    /// <summary>Returns one warning for each variable that is probably a mistake.</summary>
+    /// <param name="variables">The names of all environment variables.</param>
+    /// <param name="runsMembers">
+    /// Whether the command runs members. Other commands run often and in scripts, so they warn only about a name that
+    /// resembles a known one.
+    /// </param>
+    public static IEnumerable<string> GetWarnings(IEnumerable<string> variables, bool runsMembers)
+    {
+        foreach (var name in variables.Where(IsUnknown).Order(StringComparer.Ordinal))
+        {
+            var similar = FindSimilarName(name);
+            var isForApplication = name.StartsWith(DotNetConfigurationPrefix, StringComparison.OrdinalIgnoreCase);
+            if (runsMembers || (similar is not null && !isForApplication))
+            {
+                var hint = similar is null ? "docs/OPERATIONS.md lists the settings." : $"Did you mean {similar}?";
+                yield return $"warning: The environment variable {name} is not a setting and is ignored. {hint}";
+            }
+        }
+    }
+
+    private static bool IsUnknown(string name) =>
+        name.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase)
+        && !CommandVariables.Contains(name, StringComparer.OrdinalIgnoreCase)
+        && !Settings.IsKnownKey(name[Prefix.Length..].Replace("__", ":", StringComparison.Ordinal), Settings.All);
+
+    private static string? FindSimilarName(string name)
+    {
+        var settings = Settings.All.Select(setting =>
+            Prefix + setting.Key.Replace(":", "__", StringComparison.Ordinal).ToUpperInvariant()
+        );
+        var closest = CommandVariables.Concat(settings).MinBy(DistanceTo)!;
+        return DistanceTo(closest) <= MaxEditDistance ? closest : null;
+
+        int DistanceTo(string known) => EditDistance(NormalizeName(name), NormalizeName(known));
+    }
+
+    private static string NormalizeName(string name) =>
+        name.Replace("_", "", StringComparison.Ordinal).ToUpperInvariant();
+
+    /// <summary>Returns the Levenshtein distance.</summary>
+    private static int EditDistance(string from, string to)
+    {
+        var previous = Enumerable.Range(0, to.Length + 1).ToArray();
+        foreach (var character in from)
+        {
+            var current = new int[to.Length + 1];
+            current[0] = previous[0] + 1;
+            for (var i = 1; i <= to.Length; i++)
+            {
+                var replace = previous[i - 1] + (character == to[i - 1] ? 0 : 1);
+                var insertOrDelete = Math.Min(current[i - 1], previous[i]) + 1;
+                current[i] = Math.Min(replace, insertOrDelete);
+            }
+
+            previous = current;
+        }
+
+        return previous[^1];
+    }
+}

@@ -1,0 +1,195 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using Ordo.CommandLine;
+
+namespace Ordo.Cli.Lab;
+
+/// <summary>
+/// The folder that holds the page: one that somebody names, or what is built from the sources around this program.
+/// </summary>
+internal sealed class LabWebAssets : IDisposable
+{
+    private const string ProjectPath = "tools/Ordo.Lab";
+    private const string BuildScript = "tools/Ordo.Lab/build";
+    private const string InjectedBugsPath = "tools/Ordo.Simulator/InjectedBugs";
+
+    /// <summary>What the page is made of, besides what says how to build.</summary>
+    private static readonly string[] SourceFolders =
+    [
+        ProjectPath,
+        "src/Ordo.Primitives",
+        "src/Ordo.Raft",
+        "src/Ordo.StateMachine",
+        "src/Ordo.Storage",
+        "src/Ordo.Replication",
+        "tools/Ordo.Simulation",
+        InjectedBugsPath,
+    ];
+
+    private static readonly TimeSpan BuildExitTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly string? _sourceRoot;
+    private readonly SemaphoreSlim _buildLock = new(1);
+
+    private LabWebAssets(string folder, string? sourceRoot)
+    {
+        Folder = folder;
+        _sourceRoot = sourceRoot;
+    }
+
+    public string Folder { get; }
+
+    public static async Task<LabWebAssets> FindOrBuildAsync(string? folder, CancellationToken stop)
+    {
+        if (folder is not null)
+        {
+            return File.Exists(Path.Combine(folder, "_framework", "dotnet.js"))
+                ? new LabWebAssets(Path.GetFullPath(folder), sourceRoot: null)
+                : throw new CommandException(
+                    $"There is no lab in '{folder}': name the folder into which lab.zip of the release was unpacked.",
+                    CommandException.UsageExitCode
+                );
+        }
+
+        var root = AppContext.BaseDirectory;
+        while (root is not null && !File.Exists(Path.Combine(root, ProjectPath, "Ordo.Lab.csproj")))
+        {
+            root = Path.GetDirectoryName(root);
+        }
+
+        return root is null
+            ? throw new CommandException(
+                $"This program has no sources around it: unpack lab.zip of the release, and name its folder: {ProgramName.AsInvoked} lab FOLDER.",
+                CommandException.UsageExitCode
+            )
+            : new LabWebAssets(await BuildAsync(root, stop), root);
+    }
+
+    /// <summary>
+    /// Builds a machine that is broken on purpose when somebody asks for it, which takes half a minute. The release has
+    /// some of them ready.
+    /// </summary>
+    /// <param name="path">What the browser asks for; anything else than such a machine is left alone.</param>
+    public async Task BuildInjectedBugOnDemandAsync(string path, CancellationToken stop)
+    {
+        const string Prefix = "/_framework/dotnet.",
+            Suffix = ".js";
+        if (
+            _sourceRoot is null
+            || path.Length <= Prefix.Length + Suffix.Length
+            || !path.StartsWith(Prefix, StringComparison.Ordinal)
+            || !path.EndsWith(Suffix, StringComparison.Ordinal)
+        )
+        {
+            return;
+        }
+
+        var bugName = path[Prefix.Length..^Suffix.Length];
+        if (
+            !bugName.All(letter => letter is '-' or (>= 'a' and <= 'z'))
+            || !File.Exists(Path.Combine(_sourceRoot, InjectedBugsPath, $"{bugName}.patch"))
+        )
+        {
+            return;
+        }
+
+        await _buildLock.WaitAsync(stop);
+        try
+        {
+            if (!File.Exists(Folder + path))
+            {
+                StandardError.WriteLine($"building the lab with injected bug {bugName}, which takes half a minute");
+                await RunBuildAsync(_sourceRoot, [Path.GetDirectoryName(Folder)!, bugName], stop);
+            }
+        }
+        catch (CommandException exception)
+        {
+            StandardError.WriteLine(exception.Message);
+        }
+        finally
+        {
+            _buildLock.Release();
+        }
+    }
+
+    public void Dispose() => _buildLock.Dispose();
+
+    /// <summary>
+    /// Each state of the sources has its own folder: a build changes nothing of what another process hands out.
+    /// </summary>
+    private static async Task<string> BuildAsync(string root, CancellationToken stop)
+    {
+        var folder = Path.Combine(root, "artifacts", "lab");
+        var page = Path.Combine(folder, $"page-{GetLastSourceChangeTime(root).Ticks}");
+        if (!Directory.Exists(page))
+        {
+            StandardError.WriteLine("building the page, which takes about a minute the first time");
+            var next = Path.Combine(folder, $"next-{Environment.ProcessId}");
+            await RunBuildAsync(root, [next], stop);
+            foreach (
+                var old in Directory.GetDirectories(folder, "page-*").OrderDescending(StringComparer.Ordinal).Skip(1)
+            )
+            {
+                Directory.Delete(old, recursive: true);
+            }
+
+            Directory.Move(next, page);
+        }
+
+        return Path.Combine(page, "wwwroot");
+    }
+
+    private static async Task RunBuildAsync(string root, string[] arguments, CancellationToken stop)
+    {
+        var startInfo = new ProcessStartInfo(Path.Combine(root, BuildScript), arguments)
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardInput = true,
+            UseShellExecute = false,
+        };
+        using var build = StartBuildProcess(startInfo);
+        try
+        {
+            build.StandardInput.Close();
+            var output = await build.StandardOutput.ReadToEndAsync(stop);
+            await build.WaitForExitAsync(stop);
+            if (build.ExitCode != 0)
+            {
+                throw new CommandException(
+                    $"The page cannot be built: {output.Split('\n').FirstOrDefault(line => line.Contains("error", StringComparison.Ordinal))?.Trim() ?? output.Trim()}"
+                );
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            build.WaitForExit(BuildExitTimeout); // In a terminal it is asked to stop, too.
+            build.Kill(entireProcessTree: true);
+            throw;
+        }
+    }
+
+    private static Process StartBuildProcess(ProcessStartInfo startInfo)
+    {
+        try
+        {
+            return Process.Start(startInfo)!;
+        }
+        catch (Win32Exception exception)
+        {
+            throw new CommandException(
+                $"The page is built by a script for bash, which does not start here ({exception.Message}). Take lab.zip of a release: {ProgramName.AsInvoked} lab FOLDER."
+            );
+        }
+    }
+
+    /// <summary>Folders count, too: theirs is the time at which a file was added or removed.</summary>
+    private static DateTime GetLastSourceChangeTime(string root) =>
+        SourceFolders
+            .Select(folder => Path.Combine(root, folder))
+            .SelectMany(folder =>
+                Directory.EnumerateFileSystemEntries(folder, "*", SearchOption.AllDirectories).Append(folder)
+            )
+            .Concat(Directory.EnumerateFiles(root, "Directory.*"))
+            .Append(Path.Combine(root, BuildScript))
+            .Max(File.GetLastWriteTimeUtc);
+}

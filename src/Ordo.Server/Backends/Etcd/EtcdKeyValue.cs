@@ -1,0 +1,65 @@
+using System.Buffers;
+using System.Globalization;
+using System.Text;
+using Ordo.Primitives;
+using Ordo.Replication;
+using Ordo.Replication.Wire;
+
+namespace Ordo.Server.Backends.Etcd;
+
+/// <summary>A key as etcd holds it, with the revisions of its first put and of its newest one.</summary>
+/// <remarks>Whoever asks for a value of another kind than it has gets <see cref="CreateInvalidValueException"/> thrown.</remarks>
+internal sealed record EtcdKeyValue(
+    string Name,
+    long CreateRevision,
+    long ModRevision,
+    ReadOnlyMemory<byte> Value,
+    long Lease = 0
+)
+{
+    public string ValueAsText => Encoding.UTF8.GetString(Value.Span);
+
+    public long ValueAsNumber =>
+        long.TryParse(Value.Span, NumberStyles.None, provider: null, out var number)
+            ? number
+            : throw CreateInvalidValueException();
+
+    public Handshake ValueAsHandshake =>
+        HandshakeCodec.Read(ReadPayload()).Handshake ?? throw CreateInvalidValueException();
+
+    /// <summary>A message as the value of a key.</summary>
+    public static ReadOnlyMemory<byte> EncodeMessage(PeerMessage message)
+    {
+        var writer = new ByteWriter();
+        FrameCodec.Write(writer, message);
+        return writer.WrittenMemory;
+    }
+
+    public T DecodeMessage<T>()
+        where T : PeerMessage => MessageCodec.TryRead(ReadPayload()) as T ?? throw CreateInvalidValueException();
+
+    public MemberInvariantException CreateInvalidValueException() =>
+        new(
+            $"The key '{Name}' below the prefix in etcd was not written by this version of Ordo. Give the cluster a prefix below which nobody else writes (etcd:prefix), or have the key removed."
+        );
+
+    private byte[] ReadPayload()
+    {
+        var bytes = new ReadOnlySequence<byte>(Value);
+        return FrameCodec.TryRead(ref bytes, out var payload) == FrameReadStatus.Complete
+            ? payload.ToArray()
+            : throw CreateInvalidValueException();
+    }
+}
+
+/// <summary>Some keys as they were at one revision.</summary>
+internal sealed record KeyReadResult(long Revision, List<EtcdKeyValue> Keys)
+{
+    /// <summary>The create revision before which the log is gone.</summary>
+    public long LogStartRevision => this["floor"]?.ValueAsNumber ?? 0;
+
+    public EtcdKeyValue? this[string name] => Keys.Find(key => key.Name == name);
+
+    public IEnumerable<EtcdKeyValue> GetKeysWithPrefix(string prefix) =>
+        Keys.Where(key => key.Name.StartsWith(prefix, StringComparison.Ordinal));
+}

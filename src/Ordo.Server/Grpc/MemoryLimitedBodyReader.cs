@@ -1,0 +1,110 @@
+using System.IO.Pipelines;
+using System.Runtime.CompilerServices;
+using Grpc.AspNetCore.Server;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Ordo.Replication;
+using Ordo.Server.Access;
+
+namespace Ordo.Server.Grpc;
+
+/// <summary>Counts the buffered part of a gRPC request against the <see cref="RequestMemoryLimiter"/>.</summary>
+/// <remarks>
+/// The gRPC library buffers a whole message before any service code runs. Without this reader, a client could hold a
+/// nearly complete message on each of a thousand streams.
+/// </remarks>
+internal sealed class MemoryLimitedBodyReader(HttpContext context, RequestMemoryLimiter memory)
+    : PipeReader,
+        IRequestBodyPipeFeature,
+        IDisposable
+{
+    private readonly PipeReader _inner = context.Request.BodyReader;
+    private IDisposable? _reservation;
+    private SequencePosition _bufferStart;
+
+    public PipeReader Reader => this;
+
+    public static void Use(IApplicationBuilder app, RequestMemoryLimiter memory) =>
+        app.Use(
+            (context, next) =>
+            {
+                if (context.GetEndpoint()?.Metadata.GetMetadata<GrpcMethodMetadata>() is not null)
+                {
+                    var reader = new MemoryLimitedBodyReader(context, memory);
+                    context.Response.RegisterForDispose(reader);
+                    context.Features.Set<IRequestBodyPipeFeature>(reader);
+                }
+
+                return next(context);
+            }
+        );
+
+    public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
+    {
+        var read = _inner.ReadAsync(cancellationToken);
+        return read.IsCompletedSuccessfully
+            ? new ValueTask<ReadResult>(ReserveMemory(read.Result))
+            : ReserveMemoryAsync(read);
+    }
+
+    public override bool TryRead(out ReadResult result)
+    {
+        var hasRead = _inner.TryRead(out result);
+        if (hasRead)
+        {
+            ReserveMemory(result);
+        }
+
+        return hasRead;
+    }
+
+    public override void AdvanceTo(SequencePosition consumed) => AdvanceTo(consumed, consumed);
+
+    public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
+    {
+        if (!consumed.Equals(_bufferStart))
+        {
+            Dispose(); // A message is complete. Flow control limits what remains, until the next read counts it.
+        }
+
+        _inner.AdvanceTo(consumed, examined);
+    }
+
+    public override void CancelPendingRead() => _inner.CancelPendingRead();
+
+    public override void Complete(Exception? exception = null) => _inner.Complete(exception);
+
+    public void Dispose()
+    {
+        _reservation?.Dispose();
+        _reservation = null;
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<ReadResult> ReserveMemoryAsync(ValueTask<ReadResult> read) => ReserveMemory(await read);
+
+    private ReadResult ReserveMemory(ReadResult result)
+    {
+        _bufferStart = result.Buffer.Start;
+        if (result.Buffer.Length <= RequestMemoryLimiter.SmallBodyBytes)
+        {
+            return result;
+        }
+
+        // Health checks and reflection need no authentication, and never need a large message.
+        Dispose();
+        _reservation = PermissionRequirement.FromHttpContext(context).AllowsUnauthenticated
+            ? null
+            : memory.TryReserve(Caller.FromHttpContext(context).User, result.Buffer.Length);
+        if (_reservation is null)
+        {
+            _inner.AdvanceTo(result.Buffer.End);
+            throw GrpcError
+                .From(new Failure(FailureKind.Unavailable, RequestMemoryLimiter.BusyProblem.Detail))
+                .ToException();
+        }
+
+        return result;
+    }
+}

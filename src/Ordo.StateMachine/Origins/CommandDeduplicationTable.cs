@@ -1,0 +1,119 @@
+using System;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>
+/// Which command of which member was applied last, so that each takes effect once, in its member's order (PROMISES 12).
+/// </summary>
+internal sealed class CommandDeduplicationTable(ContentHash contentHash)
+{
+    private readonly LastAppliedCommandRow[] _rows = new LastAppliedCommandRow[MemberId.MaxValue + 1];
+    private int _count;
+
+    /// <summary>The last one applied of a member; boot and number are 0 when there was none.</summary>
+    public LastAppliedCommandRow GetLastApplied(MemberId member) => _rows[member.Value];
+
+    /// <summary>Whether the origin is the next one of its member.</summary>
+    public ApplyOutcome ClassifyCommand(Origin origin)
+    {
+        ref readonly var last = ref _rows[origin.Member.Value];
+        if (origin.Incarnation < last.Incarnation)
+        {
+            return ApplyOutcome.StaleIncarnation;
+        }
+
+        var lastNumber = origin.Incarnation == last.Incarnation ? last.CommandNumber : 0;
+        if (origin.CommandNumber <= lastNumber)
+        {
+            return ApplyOutcome.DuplicateOrigin;
+        }
+
+        return origin.CommandNumber == lastNumber + 1 ? ApplyOutcome.Applied : ApplyOutcome.OriginOutOfOrder;
+    }
+
+    public void RecordApplied(Origin origin)
+    {
+        ref var row = ref _rows[origin.Member.Value];
+        var next = new LastAppliedCommandRow(origin.Member, origin.Incarnation, origin.CommandNumber);
+        if (row.Member.IsNone)
+        {
+            row = next;
+            contentHash.Add(row);
+            _count++;
+            return;
+        }
+
+        contentHash.Replace(ref row, next);
+    }
+
+    /// <summary>Other members begin.</summary>
+    public void Clear()
+    {
+        foreach (ref readonly var row in _rows.AsSpan())
+        {
+            if (!row.Member.IsNone)
+            {
+                contentHash.Remove(row);
+            }
+        }
+
+        Array.Clear(_rows);
+        _count = 0;
+    }
+
+    public LastAppliedCommandRow[] CaptureSnapshot()
+    {
+        var rows = new LastAppliedCommandRow[_count];
+        var index = 0;
+        foreach (ref readonly var row in _rows.AsSpan())
+        {
+            if (!row.Member.IsNone)
+            {
+                rows[index++] = row;
+            }
+        }
+
+        return rows;
+    }
+
+    /// <summary>Takes a row out of an image; false when it does not come in the order of members.</summary>
+    public bool TryLoadSnapshotRecord(in LastAppliedCommandRow row)
+    {
+        if (_rows.AsSpan(row.Member.Value).IndexOfAnyExcept(default(LastAppliedCommandRow)) >= 0)
+        {
+            return false;
+        }
+
+        RecordApplied(new Origin(row.Member, row.Incarnation, row.CommandNumber));
+        return true;
+    }
+}
+
+/// <summary>The last command applied of one member: its boot number and its number within that boot.</summary>
+internal readonly record struct LastAppliedCommandRow(MemberId Member, ulong Incarnation, ulong CommandNumber)
+    : IStateRecord
+{
+    public void WriteTo(ByteWriter writer)
+    {
+        writer.WriteByte((byte)RecordKind.Origin);
+        writer.WriteUInt32((uint)Member.Value);
+        writer.WriteUInt64(Incarnation);
+        writer.WriteUInt64(CommandNumber);
+    }
+
+    public static LastAppliedCommandRow Read(ref ByteReader reader)
+    {
+        var row = new LastAppliedCommandRow(
+            new MemberId((int)reader.ReadUInt32()),
+            reader.ReadUInt64(),
+            reader.ReadUInt64()
+        );
+        if (!new Origin(row.Member, row.Incarnation, row.CommandNumber).IsValid)
+        {
+            reader.MarkFailed();
+        }
+
+        return row;
+    }
+}

@@ -1,0 +1,73 @@
+using System.CommandLine;
+using Grpc.Core;
+using Ordo.Chord.Client;
+using Ordo.Chord.Transport;
+using Ordo.CommandLine;
+
+namespace Ordo.Chord.Commands;
+
+/// <summary>
+/// The node that a verb asks: <c>--node</c>, else the environment, else the first of <c>ordo chord up</c>.
+/// </summary>
+internal static class NodeAddressOption
+{
+    private const string EnvironmentVariable = "ORDO_CHORD_NODE";
+    private const string DefaultAddress = "127.0.0.1:7510";
+
+    /// <summary>A node tries a lookup for five seconds. The rest is for start-up on a busy machine.</summary>
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(15);
+
+    public static Option<HostAndPort?> Create() =>
+        CliOptions.AddressOption("--node", $"Any node of the ring. [{EnvironmentVariable}, default: {DefaultAddress}]");
+
+    public static HostAndPort GetNodeAddress(this ParseResult parseResult, Option<HostAndPort?> option)
+    {
+        if (parseResult.GetValue(option) is { } specified)
+        {
+            return specified;
+        }
+
+        var text = Environment.GetEnvironmentVariable(EnvironmentVariable) is { Length: > 0 } fromEnvironment
+            ? fromEnvironment
+            : DefaultAddress;
+        return HostAndPort.TryParse(text, out var address)
+            ? address
+            : throw new CommandException(
+                $"{EnvironmentVariable} must be HOST:PORT, not '{text}'.",
+                CommandException.UsageExitCode
+            );
+    }
+
+    /// <summary>Asks the node something; what goes wrong becomes one line.</summary>
+    public static async Task<T> CallNodeAsync<T>(
+        this ParseResult parseResult,
+        Option<HostAndPort?> option,
+        Func<RingClient, CancellationToken, Task<T>> call,
+        CancellationToken cancellation
+    )
+    {
+        var address = parseResult.GetNodeAddress(option);
+        using var client = new RingClient(address, CallTimeout);
+        try
+        {
+            return await call(client, cancellation);
+        }
+        catch (RpcException failure)
+        {
+            throw ToCommandException(address, failure);
+        }
+    }
+
+    /// <summary>One line for a call that did not end well.</summary>
+    public static CommandException ToCommandException(HostAndPort address, RpcException failure) =>
+        failure.StatusCode switch
+        {
+            StatusCode.Unavailable when PeerChannel.IsConnectFailure(failure) => new CommandException(
+                $"no node answers at {address}: start one with 'ordo chord up', or name another with --node."
+            ),
+            StatusCode.Unimplemented => new CommandException(
+                $"{address} is no node of ours (a classic node, or a registry): 'ordo chord client {address}' speaks to those."
+            ),
+            _ => new CommandException($"{address}: {failure.Status.Detail}."),
+        };
+}

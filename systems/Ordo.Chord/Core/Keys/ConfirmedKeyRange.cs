@@ -1,0 +1,100 @@
+using Ordo.Primitives;
+
+namespace Ordo.Chord.Core.Keys;
+
+/// <summary>The part of a node's range that is known to have no other owner: (<see cref="Start"/>, self].</summary>
+/// <remarks>
+/// A range grows in two ways. A predecessor may hand its range over, which proves that it has left. Or a node adopts a
+/// more distant predecessor and assumes that the nodes in between have failed. That assumption is good enough for
+/// routing, but those nodes may only be unreachable. The assumed part therefore stays unconfirmed until its owners hand
+/// it over or have been absent for <see cref="ConfirmationDelay"/>. A leaving node uses this class to decide whether it
+/// is the last node of the ring.
+/// </remarks>
+internal sealed class ConfirmedKeyRange(NodeContext context)
+{
+    /// <summary>How long unreachable nodes are assumed to be still running.</summary>
+    private static readonly TimeSpan ConfirmationDelay = TimeSpan.FromMinutes(1);
+
+    /// <summary>The nodes that have started to join inside the range and have not been given their part yet.</summary>
+    private readonly HashSet<RingId> _joiningNodeIds = [];
+
+    /// <summary>The exclusive start of the node's complete range.</summary>
+    private RingId _rangeStart = context.Self.Id;
+
+    private Instant _confirmAt = Instant.DistantPast;
+
+    /// <summary>The exclusive start of the confirmed part. It never lies before the start of the range.</summary>
+    public RingId Start { get; private set; } = context.Self.Id;
+
+    public bool IsWholeRing => Start == context.Self.Id;
+
+    /// <summary>The exclusive start of the part that contains no other node, not even one that is joining.</summary>
+    public RingId GetStartExcludingJoinerRanges()
+    {
+        var start = Start;
+        foreach (var joiner in _joiningNodeIds)
+        {
+            start = GetShorterRangeStart(start, joiner);
+        }
+
+        return start;
+    }
+
+    /// <summary>Follows a change of the range. The confirmed part shrinks with the range, but does not grow.</summary>
+    public void OnRangeMoved(RingId rangeStart)
+    {
+        if (IsShorterRange(_rangeStart, rangeStart))
+        {
+            PostponeConfirmation();
+        }
+
+        _rangeStart = rangeStart;
+        _joiningNodeIds.RemoveWhere(joiner => !joiner.IsBetween(rangeStart, context.Self.Id));
+        Start = GetShorterRangeStart(Start, rangeStart);
+    }
+
+    /// <summary>Sets the confirmed part to what a successor or the registry has reported.</summary>
+    public void Reset(RingId start)
+    {
+        Start = GetShorterRangeStart(start, _rangeStart);
+        PostponeConfirmation();
+    }
+
+    /// <summary>Records a joining node. It may consider itself a member before this node has accepted it.</summary>
+    public void OnNodeJoining(RingId joiner)
+    {
+        if (joiner.IsBetween(_rangeStart, context.Self.Id) && _joiningNodeIds.Count < ChordOptions.MaxConcurrentJoins)
+        {
+            _joiningNodeIds.Add(joiner);
+            PostponeConfirmation();
+        }
+    }
+
+    /// <summary>Adds the confirmed part of a node that has left, unless a gap would remain between the two.</summary>
+    public void OnHandedOver(RingId leavingNode, RingId leavingNodeStart)
+    {
+        _joiningNodeIds.Remove(leavingNode);
+        if (leavingNode == Start && IsShorterRange(Start, leavingNodeStart))
+        {
+            Start = GetShorterRangeStart(leavingNodeStart, _rangeStart);
+        }
+    }
+
+    /// <summary>Confirms the complete range if it has neither grown nor been joined for a long time.</summary>
+    public void ConfirmIfStable()
+    {
+        if (context.Now > _confirmAt)
+        {
+            Start = _rangeStart;
+            _joiningNodeIds.Clear();
+        }
+    }
+
+    private void PostponeConfirmation() => _confirmAt = context.Now + ConfirmationDelay;
+
+    /// <summary>Compares two ranges that end at this node, given their starts.</summary>
+    private bool IsShorterRange(RingId start, RingId otherStart) => start.IsBetween(otherStart, context.Self.Id);
+
+    private RingId GetShorterRangeStart(RingId start, RingId otherStart) =>
+        IsShorterRange(start, otherStart) ? start : otherStart;
+}

@@ -1,0 +1,84 @@
+using Ordo.Primitives;
+
+namespace Ordo.Classics.Core.Primary;
+
+/// <summary>Limits how fast the messages of other servers can raise a node's views, epochs, IDs and clocks.</summary>
+/// <remarks>
+/// This class drops each message with a number above a <see cref="RateLimitedCeiling"/>. That is safe, because both protocols
+/// tolerate lost messages. Servers that are really far ahead repeat their heartbeats, statuses and invitations, so the
+/// limit rises until it admits them. Even a constant flood needs 25 years to reach <see cref="MaxCounterValue"/>.
+/// </remarks>
+/// <param name="node">The node to protect.</param>
+/// <param name="self">The number of this server.</param>
+/// <param name="storedState">The state from which the node starts.</param>
+internal sealed class CounterJumpFilter(INode<Message> node, int self, ServerState? storedState) : INode<Message>
+{
+    /// <summary>The highest number in a valid message. It is far enough from the end of 64 bits to add to.</summary>
+    public const long MaxCounterValue = 4_000_000_000_000_000_000;
+
+    /// <summary>A working cluster needs hours to advance this far, so the limit does not slow it down.</summary>
+    public const long MaxJump = 1_000_000_000;
+
+    private static readonly TimeSpan WarningInterval = TimeSpan.FromSeconds(10);
+
+    private readonly RateLimitedCeiling _ceiling = new(MaxJump, NodeSettings.TickInterval);
+    private readonly long _highestStoredCounter = Math.Max(storedState?.View ?? 0, storedState?.LastId ?? 0);
+    private Instant _nextWarningAt = Instant.DistantPast;
+
+    public Instant NextTickAt => node.NextTickAt;
+
+    /// <summary>Returns the highest view, epoch, ID or logical time in a message.</summary>
+    /// <remarks>Request IDs, incarnations and sequence numbers do not count, because no receiver adopts them.</remarks>
+    public static long GetHighestCounter(Message message) =>
+        message switch
+        {
+            InsertIntoQueue m => m.View,
+            UpdateId m => Max(m.View, m.Id),
+            UpdateAck m => Max(m.View, m.Id, m.LastId),
+            Prepare m => m.View,
+            Promise m => Max(m.View, m.LastId),
+            StatusResponse m => Max(m.View, m.LastId),
+            LegacyUpdateId m => m.Id,
+            JoinEpochMessage m => Max(m.Epoch.Number, m.Epoch.BaseId),
+            MulticastRequest m => Max(m.Epoch.Number, m.Epoch.BaseId, m.LogicalTime),
+            MulticastRequestAck m => Max(m.Epoch.Number, m.Epoch.BaseId, m.LogicalTime, m.Clock),
+            IdIssuedResponse m => m.Id,
+            GetIdRequest or UnavailableResponse or StatusRequest or LegacyServerDetected or LegacyInsertIntoQueue => 0,
+            _ => throw new ArgumentException($"The numbers in {message} are unknown.", nameof(message)),
+        };
+
+    public void Start(Instant now, Effects<Message> effects) => node.Start(now, effects);
+
+    public void Receive(Address from, Message message, Instant now, Effects<Message> effects)
+    {
+        var number = GetHighestCounter(message);
+        if (_ceiling.TryAllow(number, _highestStoredCounter, now))
+        {
+            node.Receive(from, message, now, effects);
+        }
+        else if (now >= _nextWarningAt)
+        {
+            _nextWarningAt = now + WarningInterval;
+            effects.Print(
+                $"Server {self} dropped a message in the name of server {from.Number}, because its number {number} is "
+                    + $"too high. If server {from.Number} is really that far ahead, server {self} will catch up"
+            );
+        }
+    }
+
+    public void OnDisconnected(Address peer, Instant now, Effects<Message> effects) =>
+        node.OnDisconnected(peer, now, effects);
+
+    public void Tick(Instant now, Effects<Message> effects) => node.Tick(now, effects);
+
+    private static long Max(params ReadOnlySpan<long> numbers)
+    {
+        var highest = 0L;
+        foreach (var number in numbers)
+        {
+            highest = Math.Max(highest, number);
+        }
+
+        return highest;
+    }
+}

@@ -1,0 +1,26 @@
+namespace Ordo.Olympics.Api;
+
+/// <summary>The settings of leader election and clock synchronization. The defaults are those of the source.</summary>
+internal sealed record ElectionAndClockSettings
+{
+    /// <summary>The clock of a front end starts up to this many seconds ahead of the system clock.</summary>
+    public const int MaxFrontEndClockOffset = 100;
+
+    public TimeSpan ElectionPeriod { get; init; } = TimeSpan.FromSeconds(6);
+
+    /// <summary>How far apart two synchronized clocks may drift.</summary>
+    public TimeSpan MaxClockSkew { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>The assumed maximum drift rate of a clock, in seconds per second.</summary>
+    public double MaxDriftRate { get; init; } = 5;
+
+    /// <summary>Two clocks that drift in opposite directions are <see cref="MaxClockSkew"/> apart after this time.</summary>
+    public TimeSpan ClockSyncPeriod => MaxClockSkew / (2 * MaxDriftRate);
+
+    /// <summary>The clock of the database starts up to this many seconds ahead of the system clock.</summary>
+    public int MaxDatabaseClockOffset => (int)Math.Ceiling(MaxClockSkew.TotalSeconds);
+
+    /// <summary>How many seconds apart correct clocks can be: their initial offsets plus the permitted drift.</summary>
+    public double MaxClockSpread =>
+        Math.Max(MaxFrontEndClockOffset, MaxDatabaseClockOffset) + MaxClockSkew.TotalSeconds;
+}

@@ -1,0 +1,60 @@
+using System.Net;
+using Microsoft.AspNetCore.Connections;
+using Ordo.Shared;
+
+namespace Ordo.Systems.Hosting;
+
+/// <summary>Kestrel's socket transport, with every connection entered in a <see cref="ConnectionTable"/>.</summary>
+/// <remarks>
+/// This is not a middleware, because Kestrel keeps accepting while middleware waits for a thread. A burst of
+/// connections could then exceed the limit.
+/// </remarks>
+internal sealed class ConnectionLimitingTransport(
+    IConnectionListenerFactory sockets,
+    ConnectionTable.ServerConnections connections
+) : IConnectionListenerFactory
+{
+    public async ValueTask<IConnectionListener> BindAsync(
+        EndPoint endpoint,
+        CancellationToken cancellationToken = default
+    ) => new Listener(await sockets.BindAsync(endpoint, cancellationToken), connections);
+
+    private sealed class Listener(IConnectionListener socket, ConnectionTable.ServerConnections connections)
+        : IConnectionListener
+    {
+        public EndPoint EndPoint => socket.EndPoint;
+
+        public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
+        {
+            if (await socket.AcceptAsync(cancellationToken) is not { } accepted)
+            {
+                return null;
+            }
+
+            var entry = connections.Add(() => AbortConnection(accepted));
+            accepted.Features.Set(entry);
+            return new Connection(accepted, entry);
+        }
+
+        public ValueTask UnbindAsync(CancellationToken cancellationToken = default) =>
+            socket.UnbindAsync(cancellationToken);
+
+        public ValueTask DisposeAsync() => socket.DisposeAsync();
+
+        private static void AbortConnection(ConnectionContext connection) =>
+            connection.Abort(new ConnectionAbortedException("The server has too many connections."));
+    }
+
+    private sealed class Connection(ConnectionContext accepted, ConnectionTable.Entry entry)
+        : DelegatingConnection(accepted)
+    {
+        private readonly ConnectionContext _innerConnection = accepted;
+
+        public override async ValueTask DisposeAsync()
+        {
+            await _innerConnection.DisposeAsync(); // This waits for a peer that does not read, so the entry stays until then.
+            entry.Dispose();
+            await base.DisposeAsync();
+        }
+    }
+}

@@ -1,0 +1,142 @@
+using Grpc.Core;
+using Ordo.Chord.Classic;
+using Ordo.Chord.Core;
+using Ordo.Chord.Core.Registry;
+using Ordo.Chord.Node;
+using Ordo.Chord.Tests.Hosting;
+using Ordo.CommandLine;
+
+namespace Ordo.Chord.Tests.Node;
+
+/// <summary>
+/// A registry's ring in which nodes of ours and of others stand side by side, as a program sees it that speaks the
+/// teaching protocol.
+/// </summary>
+/// <param name="registry">The registry, whoever wrote it.</param>
+internal sealed class PythonAndOrdoRingHarness(HostAndPort registry) : IAsyncDisposable
+{
+    public const int IdBits = 5;
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    private static readonly IdSpace Space = new(IdBits, KeyHashAlgorithm.Adler32);
+
+    private readonly Dictionary<string, ClassicProtocolClient> _clients = [];
+    private readonly List<NodeServer> _ordoNodes = [];
+
+    private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
+
+    /// <summary>All nodes.</summary>
+    public IReadOnlyCollection<ClassicProtocolClient> Clients => _clients.Values;
+
+    /// <summary>Starts a node of ours.</summary>
+    public async Task<NodeServer> StartOrdoNodeAsync()
+    {
+        var node = await NodeServer.StartAsync(
+            new NodeServerOptions(FreeAddress.Allocate()) { RegistryAddress = registry },
+            TextWriter.Null,
+            _ => { },
+            CancellationToken
+        );
+        _ordoNodes.Add(node);
+        return node;
+    }
+
+    /// <summary>Waits until every node of the registry's table has the fingers of that table.</summary>
+    /// <param name="nodeCount">How many nodes there are.</param>
+    public async Task WaitUntilStableAsync(int nodeCount)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(CancellationToken);
+        timeout.CancelAfter(Timeout);
+        using var client = new ClassicProtocolClient(registry, Timeout);
+        while (
+            await GetRegistryTableAsync(client, timeout.Token) is var table
+            && (table.Nodes.Count != nodeCount || !await IsStableAsync(table, timeout.Token))
+        )
+        {
+            timeout.Token.ThrowIfCancellationRequested();
+        }
+    }
+
+    /// <summary>Where a key belongs by the registry's table.</summary>
+    public async Task<RegisteredNode> FindOwnerAsync(string key)
+    {
+        using var client = new ClassicProtocolClient(registry, Timeout);
+        return (await GetRegistryTableAsync(client, CancellationToken)).FindSuccessor(
+            Space.ToClassicId(Space.HashKey(key))
+        );
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var client in Clients)
+        {
+            client.Dispose();
+        }
+
+        foreach (var node in _ordoNodes)
+        {
+            await node.DisposeAsync();
+        }
+    }
+
+    private static async Task<RegistryTable> GetRegistryTableAsync(
+        ClassicProtocolClient client,
+        CancellationToken cancellation
+    )
+    {
+        var nodes = new List<RegisteredNode>();
+        foreach (var text in (await client.GetChordInfoAsync(cancellation)).Info)
+        {
+            Assert.True(ClassicNodeEntry.TryParse(text, out var entry));
+            nodes.Add(new RegisteredNode(entry.Id, entry.Address));
+        }
+
+        return RegistryTable.Restore(IdBits, 0, 0, nodes)!;
+    }
+
+    private async Task<bool> IsStableAsync(RegistryTable table, CancellationToken cancellation)
+    {
+        foreach (var address in _clients.Keys.Except(table.Nodes.Select(node => node.Address)).ToList())
+        {
+            _clients.Remove(address, out var removed);
+            removed!.Dispose();
+        }
+
+        foreach (var node in table.Nodes)
+        {
+            if (!_clients.TryGetValue(node.Address, out var client))
+            {
+                Assert.True(HostAndPort.TryParse(node.Address, out var address));
+                _clients.Add(node.Address, client = new ClassicProtocolClient(address, Timeout));
+            }
+
+            if (!await HasExpectedFingersAsync(client, table, node, cancellation))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    private static async Task<bool> HasExpectedFingersAsync(
+        ClassicProtocolClient client,
+        RegistryTable table,
+        RegisteredNode node,
+        CancellationToken cancellation
+    )
+    {
+        try
+        {
+            var response = await client.GetFingerTableAsync(cancellation);
+            return response.Id == node.Id
+                && response.FingerTable.SequenceEqual(
+                    table.GetFingers(node).Select(finger => new ClassicNodeEntry(finger.Id, finger.Address).ToString())
+                );
+        }
+        catch (RpcException failure) when (failure.StatusCode == StatusCode.Unavailable)
+        {
+            return false; // It is about to listen.
+        }
+    }
+}

@@ -1,0 +1,215 @@
+using System.Text.Json;
+using Ordo.Chord.Classic;
+using Ordo.Chord.Core;
+using Ordo.Chord.Tests.Classic;
+using Ordo.Chord.Tests.Hosting;
+using Ordo.Chord.Tests.Registry;
+using Ordo.CommandLine;
+
+namespace Ordo.Chord.Tests.Node;
+
+/// <summary>
+/// Our nodes on one ring with nodes, registries and clients that others wrote against the spec, in Python.
+/// </summary>
+[Tier(TestTier.Integration)]
+public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output) : IDisposable
+{
+    private static readonly IdSpace Space = new(5, KeyHashAlgorithm.Adler32);
+
+    /// <summary>
+    /// A key for each place: letters only, since nodes of the reference take anything else for a place.
+    /// </summary>
+    private static readonly string[] Keys =
+    [
+        .. Enumerable
+            .Range(0, 32)
+            .Select(id => EnumerateThreeLetterKeys().First(word => Space.HashKey(word) == Space.NumberToId(id))),
+    ];
+
+    private readonly TemporaryFolder _directory = new();
+
+    private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
+
+    public void Dispose() => _directory.Dispose();
+
+    [Fact]
+    public async Task Keys_move_between_Ordo_and_reference_nodes_on_join_and_leave()
+    {
+        await using var registry = await RegistryHarness.StartAsync(_directory["data"]);
+        await using var ring = await RingHarness.StartWithRegistryAsync(registry.Address, 1);
+        foreach (var key in Keys)
+        {
+            Assert.True((await ring[0].ClassicClient.SaveAsync(key, $"text of {key}", CancellationToken)).State);
+        }
+
+        // A node of the reference takes 25 and 26 from ours; then 3 to 16; ours takes 25 from one of the reference.
+        var (second, fourth) = (FreeAddress.Allocate(), FreeAddress.Allocate());
+        await using var python26 = PythonPeer.Start("reference", registry.Address, second);
+        await python26.WaitForPropertyAsync("id", 26);
+        await WaitUntilKeysFoundAsync(registry, "A node of the reference came", ring[0].Address, second);
+        var ordo2 = await ring.AddNodeAsync(new Random(1));
+        await using var python16 = PythonPeer.Start("reference", registry.Address, fourth);
+        await python16.WaitForPropertyAsync("id", 16);
+        await WaitUntilKeysFoundAsync(
+            registry,
+            "Another node of the reference came",
+            ring[0].Address,
+            second,
+            ordo2.Address,
+            fourth
+        );
+        var ordo31 = await ring.AddNodeAsync(new Random(1));
+        var ordo25 = await ring.AddNodeAsync(new Random(1));
+        HostAndPort[] all = [ring[0].Address, second, ordo2.Address, fourth, ordo31.Address, ordo25.Address];
+        await WaitUntilKeysFoundAsync(registry, "All six are there", all);
+
+        await RemoveAndSaveKeysAsync(all);
+        await WaitUntilKeysFoundAsync(registry, "All was removed and saved anew", all);
+
+        await ring.LeaveNodeAsync(ordo25);
+        await WaitUntilKeysFoundAsync(
+            registry,
+            "Ours left, with the reference behind it",
+            [.. all.Except([ordo25.Address])]
+        );
+        python16.RequestStop();
+        await python16.WaitForPropertyAsync("left", 16);
+        await python16.WaitForPropertyAsync("saved", 14);
+        await WaitUntilKeysFoundAsync(
+            registry,
+            "One of the reference left, with ours behind it",
+            ring[0].Address,
+            second,
+            ordo2.Address,
+            ordo31.Address
+        );
+
+        // What only a node of the reference had is gone with it, and nothing else.
+        await python26.KillAsync();
+        await registry.WaitForTableAsync(table => table.Nodes.Count == 3);
+        await WaitUntilKeysFoundAsync(
+            registry,
+            "One of the reference was killed",
+            Keys.Where(key => Space.ToClassicId(Space.HashKey(key)) is not (25 or 26)),
+            [.. ring.Nodes.Select(node => node.Address)]
+        );
+        Assert.All(ring.Nodes, node => Assert.Empty(node.UnexpectedErrorLines));
+    }
+
+    [Fact]
+    public async Task Ordo_nodes_work_with_a_Python_registry()
+    {
+        var address = FreeAddress.Allocate();
+        await using var registry = PythonPeer.Start("ring", 5, address);
+        await registry.ReadJsonLineAsync();
+        await using var ring = await RingHarness.StartWithRegistryAsync(address, 4);
+        var ids = await Task.WhenAll(ring.Nodes.Select(node => node.GetClassicIdAsync()));
+        Assert.Equal([24, 26, 2, 16], ids);
+        await ring.SaveKeysAsync(Keys, new Random(1));
+        await RingWait.UntilAsync(
+            () => ring.AreAllKeysReadableAsync(Keys),
+            () => "Not all keys are where they belong."
+        );
+
+        await ring.LeaveNodeAsync(ring[0]);
+        await RingWait.UntilAsync(() => ring.AreAllKeysReadableAsync(Keys), () => "A node left, and keys are gone.");
+
+        // It never learns that a node is dead: the others go on without it.
+        var crashed = ring[0];
+        ring.Nodes.Remove(crashed);
+        await crashed.DisposeAsync();
+        await RingWait.UntilAsync(
+            () => ring.AreAllKeysReadableAsync(Keys),
+            () => "A node vanished, and keys are gone."
+        );
+
+        // It stumbles over the id of a node that it does not know: the node comes again.
+        using var client = new ClassicProtocolClient(address, RingWait.Timeout);
+        await client.DeregisterAsync(await ring[0].GetClassicIdAsync(), CancellationToken);
+        await RingWait.UntilAsync(
+            () => ring[0].ErrorLines.Length > 0,
+            "The node does not notice that it was taken out."
+        );
+        await RingWait.UntilAsync(
+            () => ring.AreAllKeysReadableAsync(Keys),
+            () => "A node came again, and keys are gone."
+        );
+    }
+
+    [Fact]
+    public async Task Python_facade_client_works_with_the_registry_and_nodes()
+    {
+        await using var registry = await RegistryHarness.StartAsync(_directory["data"]);
+        await using var ring = await RingHarness.StartWithRegistryAsync(registry.Address, 6);
+        await using var python = PythonPeer.Start("facade", registry.Address, ring[5].Address);
+        var result = await python.ReadJsonLineAsync();
+        Assert.Equal(["registry", "node 25"], GetStrings(result, "types"));
+        Assert.Equal(["24", "26", "2", "16", "31", "25"], GetStrings(result, "ring"));
+        Assert.Equal(["26", "31", "2", "16"], GetStrings(result, "table"));
+        Assert.Equal(["24", "False", "24", "24", "False", "True", "False"], GetStrings(result, "actions"));
+    }
+
+    private static IEnumerable<string> EnumerateThreeLetterKeys() =>
+        Enumerable
+            .Range(0, 26 * 26 * 26)
+            .Select(i => $"{(char)('a' + (i / 676))}{(char)('a' + (i / 26 % 26))}{(char)('a' + (i % 26))}");
+
+    private static IEnumerable<string?> GetStrings(JsonElement result, string name) =>
+        result.GetProperty(name).EnumerateArray().Select(text => text.GetString());
+
+    private Task WaitUntilKeysFoundAsync(RegistryHarness registry, string stage, params HostAndPort[] nodes) =>
+        WaitUntilKeysFoundAsync(registry, stage, Keys, nodes);
+
+    /// <summary>Waits until each of these nodes finds each key on the node behind its place.</summary>
+    private async Task WaitUntilKeysFoundAsync(
+        RegistryHarness registry,
+        string stage,
+        IEnumerable<string> keys,
+        params HostAndPort[] nodes
+    )
+    {
+        var clients = nodes.Select(node => new ClassicProtocolClient(node, RegistryHarness.CallTimeout)).ToList();
+        var lastError = "";
+        var elapsed = await RingWait.UntilAsync(
+            async () =>
+            {
+                foreach (var key in keys)
+                {
+                    var owner = registry.Table.FindSuccessor(Space.ToClassicId(Space.HashKey(key)));
+                    foreach (var client in clients)
+                    {
+                        lastError =
+                            $"{key} at {Space.ToClassicId(Space.HashKey(key))} through {client.Address}: no answer";
+                        var found = await client.FindAsync(key, CancellationToken);
+                        lastError =
+                            $"{key} at {Space.ToClassicId(Space.HashKey(key))} through {client.Address}: {found}, and not {owner}";
+                        if (!found.State || found.Id != owner.Id || found.Addr != owner.Address)
+                        {
+                            return false;
+                        }
+                    }
+                }
+
+                return true;
+            },
+            () => $"{stage}: {lastError}"
+        );
+        output.WriteLine($"{stage}: found after {elapsed}");
+        clients.ForEach(client => client.Dispose());
+    }
+
+    private static async Task RemoveAndSaveKeysAsync(HostAndPort[] nodes)
+    {
+        var clients = nodes.Select(node => new ClassicProtocolClient(node, RegistryHarness.CallTimeout)).ToList();
+        for (var i = 0; i < Keys.Length; i++)
+        {
+            var (first, second) = (clients[i % clients.Count], clients[(i + 1) % clients.Count]);
+            Assert.True((await first.RemoveAsync(Keys[i], CancellationToken)).State);
+            Assert.False((await second.FindAsync(Keys[i], CancellationToken)).State);
+            Assert.True((await second.SaveAsync(Keys[i], $"text of {Keys[i]}", CancellationToken)).State);
+            Assert.False((await first.SaveAsync(Keys[i], "another", CancellationToken)).State);
+        }
+
+        clients.ForEach(client => client.Dispose());
+    }
+}

@@ -1,0 +1,138 @@
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine.Tests;
+
+/// <summary>
+/// Feeds a state like one member does: it numbers the commands, stamps them, and checks that each is applied.
+/// </summary>
+internal sealed class StateMachineDriver(OrdoState state)
+{
+    public const long HourMs = 60 * 60 * 1000;
+    public const long DayMs = 24 * HourMs;
+
+    private readonly ByteWriter _writer = new();
+    private ulong _commandNumber = state.GetLastAppliedCommand(new MemberId(1)).Number;
+
+    public StateMachineDriver()
+        : this(new OrdoState()) { }
+
+    public StateMachineDriver(StateLimits limits)
+        : this(new OrdoState(limits)) { }
+
+    public OrdoState State { get; } = state;
+
+    /// <summary>The clock of the proposer.</summary>
+    public long TimeMs { get; set; } = state.TimeMs == 0 ? 1_700_000_000_000 : state.TimeMs;
+
+    /// <summary>The wall clock of the member that receives the commands.</summary>
+    public long WallClockMs { get; set; } = 1000;
+
+    /// <summary>The sender of the commands.</summary>
+    public Principal Principal { get; set; } = Principal.System;
+
+    public void SetTopicQuota(long bytes) =>
+        Apply(new SetQuotasCommand(State.Quotas.CurrentQuotas with { MaxTopicBytes = bytes }));
+
+    /// <summary>Applies one command for another principal.</summary>
+    public CommandResult ApplyAs(Principal principal, Command command, SessionRequestId? session = null)
+    {
+        var previous = Principal;
+        Principal = principal;
+        var result = Apply(command, session);
+        Principal = previous;
+        return result;
+    }
+
+    /// <summary>Creates or updates a user, and returns it.</summary>
+    public AccessUser GrantPermission(string name, Permission permission, string prefix = "", int quotaPercent = 0)
+    {
+        var command = new SetAccessCommand(name, default, [new AccessRule(permission, prefix)])
+        {
+            QuotaPercent = quotaPercent,
+        };
+        Assert.Equal(CommandStatus.Ok, Apply(command).Status);
+        return State.Access.Users.Single(user => user.Name == name);
+    }
+
+    public void RevokeUser(string name) =>
+        Assert.Equal(CommandStatus.Ok, Apply(new SetAccessCommand(name, default, [])).Status);
+
+    public CommandResult Apply(Command command, SessionRequestId? session = null)
+    {
+        var applied = State.Apply(Encode(new Origin(new MemberId(1), 1, ++_commandNumber), command, session));
+        Assert.Equal(ApplyOutcome.Applied, applied.Outcome);
+        return applied.Result;
+    }
+
+    public ApplyOutcome Apply(Origin origin) => State.Apply(Encode(origin, new NextIdsCommand("a"))).Outcome;
+
+    public byte[] Encode(Origin origin, Command command, SessionRequestId? session = null)
+    {
+        _writer.Clear();
+        CommandCodec.Encode(_writer, origin, TimeMs, session, command, WallClockMs, Principal);
+        return _writer.ToArray();
+    }
+
+    public ulong OpenSession() => Apply(new OpenSessionCommand()).SessionId;
+
+    public CommandResult NextIds(string name = "a", int count = 1, bool create = true, string? key = null) =>
+        Apply(new NextIdsCommand(name, count, create, key));
+
+    public SequenceState GetSequence(string name = "a") => State.Sequences.TryGet(name, out var info) ? info : default;
+}
+
+/// <summary>Images as one array of bytes.</summary>
+internal static class SnapshotHelpers
+{
+    public static byte[] ToSnapshotBytes(this OrdoState state) => state.CreateSnapshot().ToBytes();
+
+    public static byte[] ToBytes(this StateSnapshot snapshot)
+    {
+        var writer = new ByteWriter();
+        snapshot.Write(writer.WriteBytes);
+        return writer.ToArray();
+    }
+
+    public static OrdoState Load(byte[] snapshot)
+    {
+        var loader = new StateSnapshotLoader();
+        loader.AppendChunk(snapshot);
+        return loader.Finish();
+    }
+
+    public static OrdoState Load(byte[] snapshot, StateLimits limits)
+    {
+        var loader = new StateSnapshotLoader(limits);
+        loader.AppendChunk(snapshot);
+        return loader.Finish();
+    }
+}
+
+internal static class StateInspectionExtensions
+{
+    /// <summary>
+    /// A sum over all that a state holds besides its clock and what was applied of each member: a refusal leaves it as
+    /// it was.
+    /// </summary>
+    public static ulong ComputeDataHash(this OrdoState state)
+    {
+        var progressHash = new ContentHash();
+        progressHash.Add(new ApplyProgressRow(state.Position, state.TimeMs, state.Hash.ChainHash));
+        var (incarnation, number) = state.GetLastAppliedCommand(new MemberId(1));
+        progressHash.Add(new LastAppliedCommandRow(new MemberId(1), incarnation, number));
+        return state.Hash.ContentHash - progressHash.Value;
+    }
+
+    /// <summary>What a session keeps under one of its numbers.</summary>
+    public static bool TryGetStoredResult(this OrdoState state, ulong session, ulong number, out CommandResult result)
+    {
+        var found = state.Sessions.TryFindResponse(
+            session,
+            number,
+            new CommandContext(state.Position, state.TimeMs),
+            out var response
+        );
+        result = found ? response.Result : default;
+        return found;
+    }
+}

@@ -1,0 +1,82 @@
+namespace Ordo.EndToEnd.Tests.Clusters;
+
+/// <summary>
+/// The program <c>ordo</c> of an earlier commit: built for the first test that needs it, and kept below
+/// <c>artifacts</c>.
+/// </summary>
+internal static class OlderVersionBuild
+{
+    /// <summary>
+    /// The last commit whose members know no topics: the first feature level, and version 3 of the peer protocol.
+    /// </summary>
+    private const string CommitBeforeTopics = "a55413a";
+
+    /// <summary>The program; skips the test where the repository lacks the commit.</summary>
+    public static async Task<string> GetExecutableWithoutTopicsAsync()
+    {
+        var folder = Path.Combine(Repository.Root, "artifacts", "earlier", CommitBeforeTopics);
+        if (!Directory.Exists(folder))
+        {
+            await BuildAsync(folder);
+        }
+
+        return Path.Combine(folder, "ordo");
+    }
+
+    /// <summary>
+    /// The folder gets its name once all is in it: a build that was broken off is not taken for a whole one.
+    /// </summary>
+    private static async Task BuildAsync(string folder)
+    {
+        using var source = new TemporaryFolder();
+        var archive = source["source.tar"];
+        Prerequisite.Require(
+            await TryRunProgramAsync(Repository.Root, "git", "archive", "--output", archive, CommitBeforeTopics),
+            $"a git clone that has the commit {CommitBeforeTopics} (git fetch --unshallow)"
+        );
+        var stagingFolder = $"{folder}.{Environment.ProcessId}";
+        Assert.True(
+            await TryRunProgramAsync(source.Path, "tar", "-xf", archive, "--exclude=systems"),
+            "The sources cannot be unpacked."
+        );
+        string[] fastBuildOptions = ["-p:RunAnalyzers=false", "-nodeReuse:false"]; // Nodes that stay would hold the output open.
+        Assert.True(
+            await TryRunProgramAsync(
+                source.Path,
+                "dotnet",
+                [
+                    "build",
+                    "src/Ordo", // The path of the CLI project in the baseline commit.
+                    "-c",
+                    "Release",
+                    "-o",
+                    stagingFolder,
+                    "-v",
+                    "q",
+                    "-nologo",
+                    .. fastBuildOptions,
+                ]
+            ),
+            $"The commit {CommitBeforeTopics} does not build."
+        );
+        Directory.Move(stagingFolder, folder);
+    }
+
+    private static async Task<bool> TryRunProgramAsync(
+        string folder,
+        string program,
+        params IReadOnlyList<string> arguments
+    )
+    {
+        await using var process = TestProcess.Start(folder, program, arguments);
+        process.CloseInput();
+        // A build may take longer than Eventually.DefaultTimeout.
+        var exitCode = await process.ExitCodeTask.WaitAsync(TestContext.Current.CancellationToken);
+        foreach (var line in exitCode == 0 ? [] : process.OutputLines.Concat(process.ErrorLines))
+        {
+            TestContext.Current.TestOutputHelper?.WriteLine(line);
+        }
+
+        return exitCode == 0;
+    }
+}

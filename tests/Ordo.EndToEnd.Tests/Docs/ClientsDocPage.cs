@@ -1,0 +1,96 @@
+using System.Text.RegularExpressions;
+
+namespace Ordo.EndToEnd.Tests.Docs;
+
+/// <summary>
+/// docs/CLIENTS.md: a section for each language, with its program, the commands that run it, and what it prints.
+/// </summary>
+internal static partial class ClientsDocPage
+{
+    /// <summary>The page.</summary>
+    public static string Path { get; } = System.IO.Path.Combine(Repository.Root, "docs", "CLIENTS.md");
+
+    /// <summary>The languages that have a program for ids.</summary>
+    public static IReadOnlyList<LanguageSection> SequenceExampleSections { get; } =
+    [.. ParseSections().Where(section => section.Commands.Count > 0 && !IsTopicSection(section))];
+
+    /// <summary>The programs for messages.</summary>
+    public static IReadOnlyList<LanguageSection> TopicExampleSections { get; } =
+    [.. ParseSections().Where(IsTopicSection)];
+
+    /// <summary>The page as it stands, and as it is with each file in its place.</summary>
+    public static (string Actual, string Expected) ReadActualAndExpectedText()
+    {
+        var actual = File.ReadAllText(Path);
+        return (
+            actual,
+            EmbeddedFileRegex()
+                .Replace(actual, match =>
+                    match.Groups["prefix"].Value
+                    + ReadSourceFile(match.Groups["file"].Value)
+                    + match.Groups["suffix"].Value
+                )
+        );
+    }
+
+    private static bool IsTopicSection(LanguageSection section) =>
+        section.Language.StartsWith("Messages", StringComparison.Ordinal);
+
+    private static string ReadSourceFile(string name) =>
+        File.ReadAllText(System.IO.Path.Combine(Repository.Root, "docs", name));
+
+    private static IEnumerable<LanguageSection> ParseSections() =>
+        from Match sectionMatch in SectionRegex().Matches(ReadActualAndExpectedText().Actual)
+        let text = sectionMatch.Groups["text"].Value
+        let runMatch = CommandsAndOutputRegex().Match(text)
+        let packages = DebianPackagesRegex().Match(text)
+        select new LanguageSection(
+            sectionMatch.Groups["name"].Value,
+            [.. EmbeddedFileRegex().Matches(text).Select(match => match.Groups["file"].Value)],
+            packages.Groups["packages"].Value.Split(' ', StringSplitOptions.RemoveEmptyEntries),
+            runMatch.Groups["commands"].Value.Split('\n', StringSplitOptions.RemoveEmptyEntries),
+            runMatch.Groups["output"].Value.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+        );
+
+    [GeneratedRegex(
+        @"^## (?<name>[^\n]+)\n(?<text>.*?)(?=^## |\z)",
+        RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture,
+        RegexDefaults.TimeoutMs
+    )]
+    private static partial Regex SectionRegex();
+
+    [GeneratedRegex(
+        @"^(?<prefix>\[docs/(?<file>clients/[^\]]+)\]\(\k<file>\)\n\n```\w+\n).*?(?<suffix>^```$)",
+        RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture,
+        RegexDefaults.TimeoutMs
+    )]
+    private static partial Regex EmbeddedFileRegex();
+
+    [GeneratedRegex(
+        @"^```sh\n(?<commands>.*?)^```\n\n```\n(?<output>.*?)^```$",
+        RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture,
+        RegexDefaults.TimeoutMs
+    )]
+    private static partial Regex CommandsAndOutputRegex();
+
+    [GeneratedRegex(
+        "^Debian: `apt install (?<packages>[^`]+)`",
+        RegexOptions.Multiline | RegexOptions.ExplicitCapture,
+        RegexDefaults.TimeoutMs
+    )]
+    private static partial Regex DebianPackagesRegex();
+
+    /// <summary>One language.</summary>
+    /// <param name="Language">Its name, which is the title of the section.</param>
+    /// <param name="SourceFiles">The files shown, named from docs.</param>
+    /// <param name="DebianPackages">The packages of Debian it needs.</param>
+    /// <param name="Commands">What a reader types; the last one runs the program.</param>
+    /// <param name="ExpectedOutput">What that prints, with a new cluster.</param>
+    internal sealed record LanguageSection(
+        string Language,
+        IReadOnlyList<string> SourceFiles,
+        IReadOnlyList<string> DebianPackages,
+        IReadOnlyList<string> Commands,
+        IReadOnlyList<string> ExpectedOutput
+    );
+}

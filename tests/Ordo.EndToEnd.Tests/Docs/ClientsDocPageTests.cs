@@ -1,0 +1,246 @@
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Ordo.EndToEnd.Tests.Clusters;
+
+namespace Ordo.EndToEnd.Tests.Docs;
+
+/// <summary>
+/// docs/CLIENTS.md shows programs that work: they are run as they stand there, with the commands that stand there, and
+/// while members die.
+/// </summary>
+public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClassFixture<ClientProgramsFixture>
+{
+    public static TheoryData<string> SequenceExampleLanguages =>
+        [.. ClientsDocPage.SequenceExampleSections.Select(section => section.Language)];
+
+    public static TheoryData<string> AllLanguages =>
+        [
+            .. ClientsDocPage
+                .SequenceExampleSections.Concat(ClientsDocPage.TopicExampleSections)
+                .Select(section => section.Language),
+        ];
+
+    [Fact]
+    public void Embedded_code_matches_the_source_files()
+    {
+        var (actual, expected) = ClientsDocPage.ReadActualAndExpectedText();
+        if (Environment.GetEnvironmentVariable("ORDO_REWRITE") == "1")
+        {
+            File.WriteAllText(ClientsDocPage.Path, expected);
+        }
+        else
+        {
+            Assert.Equal(expected, actual);
+        }
+
+        var docs = Path.Combine(Repository.Root, "docs");
+        var files = Directory
+            .GetFiles(Path.Combine(docs, "clients"), "*", SearchOption.AllDirectories)
+            .Select(file => Path.GetRelativePath(docs, file));
+        Assert.Equal(
+            files.Order(StringComparer.Ordinal),
+            ClientsDocPage
+                .SequenceExampleSections.Concat(ClientsDocPage.TopicExampleSections)
+                .SelectMany(section => section.SourceFiles)
+                .Order(StringComparer.Ordinal)
+        );
+    }
+
+    [Fact]
+    public void Documented_packages_match_the_installed_test_dependencies()
+    {
+        static string ReadDependencies(params string[] package) =>
+            JsonDocument
+                .Parse(File.ReadAllText(Path.Combine([Repository.Root, .. package, "package.json"])))
+                .RootElement.GetProperty("dependencies")
+                .GetRawText();
+
+        Assert.Equal(
+            ReadDependencies("tests", "Ordo.TestSupport", "Node"),
+            ReadDependencies("docs", "clients", "node")
+        );
+        var script = File.ReadAllText(Path.Combine(Repository.Root, "eng", "install-test-deps"));
+        var installed = ClientsDocPage
+            .SequenceExampleSections.Where(section => section.Language is "Python" or "Java" or "Go")
+            .SelectMany(section => section.DebianPackages)
+            .ToList();
+        Assert.NotEmpty(installed);
+        Assert.All(installed, package => Assert.Contains(package, script, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [MemberData(nameof(AllLanguages))]
+    public async Task Program_prints_the_documented_output(string language)
+    {
+        var section = await BuildProgramAsync(language);
+        await using var cluster = await OrdoUpCluster.StartAsync();
+
+        await using var program = programs.StartProgram(section, cluster.ClientEnvironment["ORDO_SERVER"]);
+        var result = await program.WaitForResultAsync();
+
+        Assert.Equal(section.ExpectedOutput, result.AssertSuccess());
+    }
+
+    [Theory]
+    [MemberData(nameof(SequenceExampleLanguages))]
+    public async Task Program_loses_and_duplicates_no_ID_when_the_leader_is_killed(string language)
+    {
+        var section = await BuildProgramAsync(language);
+        // A process for each request, as with curl, takes its time; the others do thousands of them in the same second.
+        var (idCount, idsBeforeKill) = language == "curl" ? (60, 20) : (50_000, 2_000);
+        if (!await TryKillLeaderDuringRunAsync(section, idCount, idsBeforeKill))
+        {
+            Assert.True(
+                await TryKillLeaderDuringRunAsync(section, 10 * idCount, idsBeforeKill),
+                "It ended before the kill, twice."
+            );
+        }
+    }
+
+    /// <summary>
+    /// Whether the leader could be killed while the program ran: on a busy machine it may end before.
+    /// </summary>
+    private async Task<bool> TryKillLeaderDuringRunAsync(
+        ClientsDocPage.LanguageSection section,
+        int idCount,
+        int idsBeforeKill
+    )
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
+        var leader = await cluster.WaitForLeaderAsync();
+        var leaderFirst = cluster.MemberClients.OrderBy(member => member.MemberId == leader ? 0 : 1).ToList();
+        await using var program = programs.StartProgram(
+            section,
+            string.Join(',', leaderFirst.Select(member => member.Address)),
+            $"{idCount}"
+        );
+        await Eventually.TrueAsync($"{idsBeforeKill} ids", async () =>
+            program.ExitCodeTask.IsCompleted || await GetLastIdAsync(leaderFirst[1], "local") >= idsBeforeKill
+        );
+        if (program.ExitCodeTask.IsCompleted)
+        {
+            return false;
+        }
+
+        cluster.KillMember(leader);
+        var lines = (await program.WaitForResultAsync()).AssertSuccess();
+
+        Assert.EndsWith(
+            string.Create(CultureInfo.InvariantCulture, $": {idCount} ids, 13 to {idCount + 12}"),
+            lines[3],
+            StringComparison.Ordinal
+        );
+        Assert.Equal(idCount + 12, await GetLastIdAsync(leaderFirst[1], "linearizable"));
+        return true;
+    }
+
+    [Fact]
+    public async Task Every_program_reports_unavailable_without_a_quorum()
+    {
+        // The member must reject the request well before the programs' own deadline, which includes their start-up.
+        await using var cluster = await OrdoServeCluster.StartAsync(3, prepare: cluster =>
+            cluster.SetConfigSection("requests", new JsonObject { ["deadlineMs"] = 1000 })
+        );
+        var leader = await cluster.WaitForLeaderAsync();
+        var survivor = leader % 3 + 1;
+        foreach (var member in cluster.MemberClients.Where(member => member.MemberId != survivor))
+        {
+            await cluster.KillMemberAsync(member.MemberId);
+        }
+
+        await Eventually.TrueAsync("no leader", async () =>
+            (await cluster.GetMemberClient(survivor).SendAsync(HttpMethod.Get, "v1/cluster")).Body.Contains(
+                "\"leader\":null",
+                StringComparison.Ordinal
+            )
+        );
+        await AssertAllProgramsFailAsync(cluster.GetMemberClient(survivor).Address, _ => "Unavailable");
+    }
+
+    [Fact]
+    public async Task Unresponsive_server_yields_outcome_unknown_if_the_request_was_sent()
+    {
+        using var silent = new TcpListener(IPAddress.Loopback, 0); // The system takes the connection; nobody takes it from the system.
+        silent.Start();
+
+        // The client library opens its session first, and so knows that it has asked for no id.
+        await AssertAllProgramsFailAsync($"{silent.LocalEndpoint}", language =>
+            language == ".NET" ? "Unavailable" : "OutcomeUnknown"
+        );
+    }
+
+    [Fact]
+    public async Task Truncated_response_yields_outcome_unknown()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        await BuildProgramAsync("curl");
+        var responseTask = SendTruncatedResponseAsync(listener);
+        await AssertProgramFailsAsync(
+            ClientsDocPage.SequenceExampleSections.Single(section => section.Language == "curl"),
+            $"{listener.LocalEndpoint}",
+            "OutcomeUnknown"
+        );
+        await responseTask;
+    }
+
+    /// <summary>Takes a request and says that it was done, but what is given does not come to its end.</summary>
+    private static async Task SendTruncatedResponseAsync(TcpListener listener)
+    {
+        using var connection = await listener.AcceptTcpClientAsync(TestContext.Current.CancellationToken);
+        var stream = connection.GetStream();
+        var request = new byte[4096];
+        Assert.True(await stream.ReadAsync(request, TestContext.Current.CancellationToken) > 0);
+        await stream.WriteAsync(
+            "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: 100\r\n\r\n{\"name\":\"orders\",\"first\":1"u8.ToArray(),
+            TestContext.Current.CancellationToken
+        );
+    }
+
+    private async Task AssertAllProgramsFailAsync(string server, Func<string, string> getErrorKind)
+    {
+        var assertions = new List<Task>();
+        foreach (var section in ClientsDocPage.SequenceExampleSections)
+        {
+            if (await programs.TryBuildProgramAsync(section))
+            {
+                assertions.Add(AssertProgramFailsAsync(section, server, getErrorKind(section.Language)));
+            }
+        }
+
+        await Task.WhenAll(assertions);
+    }
+
+    private async Task AssertProgramFailsAsync(ClientsDocPage.LanguageSection section, string server, string errorKind)
+    {
+        await using var program = programs.StartProgram(section, server);
+        var result = await program.WaitForResultAsync();
+        Assert.True(result.ExitCode == 1, $"{section.Language} ended with {result.ExitCode}.");
+        Assert.Empty(result.OutputLines);
+        Assert.True(
+            result.ErrorLines.Any(line => line.StartsWith($"{errorKind}: ", StringComparison.Ordinal)),
+            $"{section.Language}: {string.Join(" | ", result.ErrorLines)}"
+        );
+    }
+
+    private static async Task<long> GetLastIdAsync(MemberHttpClient member, string readMode)
+    {
+        var response = await member.SendAsync(HttpMethod.Get, $"v1/sequences/orders?read={readMode}");
+        return response.Json.TryGetProperty("last", out var last) ? last.GetInt64() : 0;
+    }
+
+    private async Task<ClientsDocPage.LanguageSection> BuildProgramAsync(string language)
+    {
+        var section = ClientsDocPage
+            .SequenceExampleSections.Concat(ClientsDocPage.TopicExampleSections)
+            .Single(section => section.Language == language);
+        Prerequisite.Require(
+            await programs.TryBuildProgramAsync(section),
+            $"the {language} tools that docs/CLIENTS.md names"
+        );
+        return section;
+    }
+}

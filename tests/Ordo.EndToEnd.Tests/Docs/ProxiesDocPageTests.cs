@@ -1,0 +1,144 @@
+using System.Net;
+using Ordo.EndToEnd.Tests.Clusters;
+
+namespace Ordo.EndToEnd.Tests.Docs;
+
+/// <summary>Runs the configurations of docs/PROXIES.md, changing only addresses and file names.</summary>
+public sealed class ProxiesDocPageTests
+{
+    [Theory]
+    [InlineData("nginx")]
+    [InlineData("haproxy")]
+    public async Task Client_library_and_HTTP_clients_work_through_the_documented_proxy(string proxy)
+    {
+        var program = $"/usr/sbin/{proxy}";
+        Prerequisite.Require(File.Exists(program), $"the package {proxy}");
+        Prerequisite.RequirePrograms("curl");
+        await using var cluster = await OrdoUpCluster.StartAsync();
+        await cluster.RunOrdoAndGetOutputAsync("certs", "dev", "--out", "certs", "--host", "localhost");
+        var certificates = Path.Combine(cluster.Folder, "certs");
+        File.Copy(Path.Combine(certificates, "member.pem"), Path.Combine(certificates, "proxy.pem"));
+        File.Copy(Path.Combine(certificates, "member.key"), Path.Combine(certificates, "proxy.pem.key"));
+        var port = FreePorts.AllocateTcp();
+        var configuration = Path.Combine(cluster.Folder, "proxy.conf");
+        File.WriteAllText(
+            configuration,
+            SubstituteLocalAddresses(ReadDocumentedConfiguration(proxy), cluster, port, certificates)
+        );
+        string[] arguments = proxy == "nginx" ? ["-p", cluster.Folder, "-e", "stderr", "-c"] : ["-db", "-f"];
+        await using var proxyProcess = TestProcess.Start(cluster.Folder, program, [.. arguments, configuration]);
+
+        var url = $"https://localhost:{port}";
+        var environment = new Dictionary<string, string>
+        {
+            ["ORDO_SERVER"] = url,
+            ["SSL_CERT_FILE"] = Path.Combine(certificates, "ca.pem"),
+            ["CURL_CA_BUNDLE"] = Path.Combine(certificates, "ca.pem"),
+        };
+        await Eventually.TrueAsync(
+            () => $"{proxy} forwards requests. It reported: {string.Join('\n', proxyProcess.ErrorLines)}",
+            async () => (await RunCurlAsync($"{url}/health/ready")).ExitCode == 0
+        );
+
+        // The command "client" keeps one stream of the client library open for all of its requests.
+        const int requests = 50;
+        var ids = (await RunOrdoAsync(string.Concat(Enumerable.Repeat("get\n", requests)), "client")).AssertSuccess();
+        Assert.Contains(ids, line => line.EndsWith($"Received id: {requests}", StringComparison.Ordinal));
+
+        // The benchmark sends concurrent requests and checks every ID.
+        (await RunOrdoAsync("", "bench", "next", "--server", url, "--callers", "8", "--seconds", "1")).AssertSuccess();
+
+        foreach (var version in new[] { "--http1.1", "--http2" })
+        {
+            (await RunCurlAsync(version, "-X", "POST", $"{url}/v1/sequences/a/next")).AssertSuccess();
+            (
+                await RunCurlAsync(version, "-d", "", "-H", $"Origin: {url}", $"{url}/v1/sequences/a/next")
+            ).AssertSuccess();
+            var crossOriginResult = await RunCurlAsync(
+                version,
+                "-d",
+                "",
+                "-H",
+                "Origin: null",
+                $"{url}/v1/sequences/a/next"
+            );
+            Assert.Contains(
+                $"{(int)HttpStatusCode.Forbidden}",
+                string.Concat(crossOriginResult.ErrorLines),
+                StringComparison.Ordinal
+            );
+        }
+
+        // A buffering proxy would hold the event back.
+        (await RunOrdoAsync("", "topic", "publish", "news", "first")).AssertSuccess();
+        await using var follower = TestProcess.Start(
+            cluster.Folder,
+            Repository.OrdoExecutable,
+            ["topic", "read", "news", "--from", "1", "--follow"],
+            environment
+        );
+        await follower.WaitForOutputLineAsync(line => line.Contains("first", StringComparison.Ordinal));
+        (await RunOrdoAsync("", "topic", "publish", "news", "second")).AssertSuccess();
+        await follower.WaitForOutputLineAsync(line => line.Contains("second", StringComparison.Ordinal));
+
+        if (proxy == "nginx")
+        {
+            (await RunCurlAsync($"{url}/ordo/status.js")).AssertSuccess();
+        }
+
+        Task<ProcessResult> RunOrdoAsync(string input, params string[] arguments) =>
+            TestProcess.RunAsync(cluster.Folder, Repository.OrdoExecutable, arguments, environment, input);
+
+        Task<ProcessResult> RunCurlAsync(params string[] arguments) =>
+            TestProcess.RunAsync(cluster.Folder, "curl", ["-fsS", "--noproxy", "*", .. arguments], environment);
+    }
+
+    private static string ReadDocumentedConfiguration(string proxy)
+    {
+        var page = File.ReadAllText(Repository.GetFullPath("docs/PROXIES.md"));
+        var blocks = page.Split($"```{proxy}\n").Skip(1).Select(rest => rest.Split("```")[0]).ToList();
+        if (proxy == "haproxy")
+        {
+            return blocks[0];
+        }
+
+        // The second block is a location, which goes before the closing brace of the server.
+        return $$"""
+            daemon off;
+            master_process off;
+            pid nginx.pid;
+            events {}
+            http {
+                access_log off;
+                client_body_temp_path temp;
+                proxy_temp_path temp;
+                fastcgi_temp_path temp;
+                uwsgi_temp_path temp;
+                scgi_temp_path temp;
+                {{blocks[0].Insert(blocks[0].LastIndexOf('}'), blocks[1])}}
+            }
+            """;
+    }
+
+    private static string SubstituteLocalAddresses(
+        string configuration,
+        OrdoUpCluster cluster,
+        int port,
+        string certificates
+    )
+    {
+        foreach (var member in cluster.MemberClients)
+        {
+            configuration = configuration.Replace(
+                $"10.0.0.{member.MemberId}:7410",
+                member.Address,
+                StringComparison.Ordinal
+            );
+        }
+
+        return configuration
+            .Replace("listen 443", $"listen 127.0.0.1:{port}", StringComparison.Ordinal)
+            .Replace("bind :443", $"bind 127.0.0.1:{port}", StringComparison.Ordinal)
+            .Replace("/etc/ordo", certificates, StringComparison.Ordinal);
+    }
+}

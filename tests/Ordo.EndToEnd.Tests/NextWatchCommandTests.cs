@@ -1,0 +1,104 @@
+using System.Text.Json;
+using Ordo.EndToEnd.Tests.Clusters;
+
+namespace Ordo.EndToEnd.Tests;
+
+/// <summary><c>ordo next --watch</c>: ids on and on.</summary>
+public sealed class NextWatchCommandTests
+{
+    [Fact]
+    public async Task Prints_one_ID_per_line_until_stopped_and_then_a_summary()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync();
+        await using var watch = StartWatch(cluster, "--interval", "0");
+        await watch.WaitForOutputLineAsync(line => line == "100");
+        Assert.Equal(0, await watch.StopAsync());
+
+        Assert.Equal(Enumerable.Range(1, watch.OutputLines.Count).Select(id => $"{id}"), watch.OutputLines);
+        Assert.StartsWith(
+            $"ordo: {watch.OutputLines.Count} ids in ",
+            Assert.Single(watch.ErrorLines),
+            StringComparison.Ordinal
+        );
+
+        // The command waits one second for its last request. After that it reports the outcome as unknown.
+        var unknownOutcomes = watch.ErrorLines[0].Contains("1 unknown", StringComparison.Ordinal) ? 1 : 0;
+        var next = (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstId;
+        Assert.InRange(next, watch.OutputLines.Count + 1, watch.OutputLines.Count + 1 + unknownOutcomes);
+    }
+
+    [Fact]
+    public async Task Fails_over_to_another_member_and_reports_it_in_JSON()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
+        await using var watch = StartWatch(cluster, "--interval", "0", "--json");
+        await Eventually.TrueAsync("it has an id", () => watch.OutputLines.Count > 0);
+        var member = ParseJson(watch.OutputLines[0]).GetProperty("member").GetString();
+        cluster.KillMember(cluster.MemberClients.Single(candidate => candidate.Address == member).MemberId);
+        await Eventually.TrueAsync("another member gives ids", () =>
+            ParseJson(watch.OutputLines[^1]).GetProperty("member").GetString() != member
+        );
+        Assert.Equal(0, await watch.StopAsync());
+
+        Assert.Equal(
+            Enumerable.Range(1, watch.OutputLines.Count),
+            watch.OutputLines.Select(line => ParseJson(line).GetProperty("first").GetInt32())
+        );
+        Assert.Matches(@" [1-9][0-9]* reconnects?\b", Assert.Single(watch.ErrorLines)); // One, and more when the machine is too busy for the next member to answer in time.
+    }
+
+    [Fact]
+    public async Task Shows_a_status_line_in_a_terminal()
+    {
+        Prerequisite.RequirePrograms("script");
+        await using var cluster = await OrdoUpCluster.StartAsync(1);
+        var commandLine =
+            $"stty cols 80; exec {Repository.OrdoExecutable} next invoices --watch --interval 0.05 --server {cluster.GetMemberClient(1).Address}";
+        await using var terminal = TestProcess.Start(
+            cluster.Folder,
+            "/usr/bin/script",
+            ["-qec", commandLine, "/dev/null"]
+        );
+        await terminal.WaitForOutputLineAsync(line =>
+            line.Contains($"/s · last 3 · ", StringComparison.Ordinal)
+            && line.Contains(cluster.GetMemberClient(1).Address, StringComparison.Ordinal)
+        );
+    }
+
+    [Theory]
+    [InlineData("leave it out, or --watch", "--watch", "--key", "k")]
+    [InlineData("--interval is for --watch", "--interval", "1")]
+    [InlineData("--interval must be 0 to 3600 seconds, not '-1'", "--watch", "--interval", "-1")]
+    public async Task Invalid_arguments_report_one_error(string expectedError, params string[] options) =>
+        (await TestProcess.RunOrdoAsync(Path.GetTempPath(), ["next", "invoices", .. options])).AssertSingleError(
+            2,
+            "ordo: ",
+            expectedError
+        );
+
+    [Fact]
+    public async Task Suggests_ordo_up_when_no_cluster_is_running()
+    {
+        var port = FreePorts.AllocateTcp();
+        (
+            await TestProcess.RunOrdoAsync(
+                Path.GetTempPath(),
+                "next",
+                "invoices",
+                "--watch",
+                "--server",
+                $"127.0.0.1:{port}"
+            )
+        ).AssertSingleError(1, $"127.0.0.1:{port}", "ordo up");
+    }
+
+    private static TestProcess StartWatch(OrdoUpCluster cluster, params string[] options) =>
+        TestProcess.Start(
+            cluster.Folder,
+            Repository.OrdoExecutable,
+            ["next", "invoices", "--watch", .. options],
+            cluster.ClientEnvironment
+        );
+
+    private static JsonElement ParseJson(string line) => JsonDocument.Parse(line).RootElement;
+}

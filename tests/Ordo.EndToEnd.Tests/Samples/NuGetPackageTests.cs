@@ -1,0 +1,195 @@
+using System.Net.Http.Json;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace Ordo.Samples.Tests;
+
+/// <summary>What users download carries their programs, without anything else of this repository.</summary>
+[Tier(TestTier.All)]
+public sealed class NuGetPackageTests : IDisposable
+{
+    /// <summary>A version that no machine has among its packages.</summary>
+    private static readonly string Version = $"0.0.0-test.{Environment.ProcessId}";
+
+    private readonly TemporaryFolder _folder = new();
+
+    private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Shop_sample_builds_from_the_packages_and_issues_an_invoice()
+    {
+        await PackAsync();
+        CreateStandaloneShop(_folder["source"]);
+        await RunDotnetAsync(_folder["source"], ["build", "-o", _folder["built"]]);
+
+        await using var shop = SampleAppProcess.StartProgram(
+            Path.Combine(_folder["built"], "Shop"),
+            _folder["shop"],
+            "--urls",
+            "http://127.0.0.1:0"
+        );
+        using var http = await shop.CreateHttpClientAsync();
+        using var response = await http.PostAsJsonAsync(
+            "/orders",
+            new
+            {
+                id = "o-1",
+                customer = "Ada",
+                cents = 1250,
+            },
+            CancellationToken
+        );
+        Assert.Equal(
+            $"INV-{DateTime.Now.Year}-00001",
+            (string?)JsonNode.Parse(await response.Content.ReadAsStringAsync(CancellationToken))!["number"]!
+        );
+        Assert.Equal(0, await shop.StopAsync());
+    }
+
+    [Fact]
+    public async Task Every_README_example_builds_from_the_packages()
+    {
+        await PackAsync();
+        var readme = await File.ReadAllTextAsync(Repository.GetFullPath("README.md"), CancellationToken);
+        var examples = readme.Split("```csharp\n").Skip(1).Select(text => text.Split("```")[0]).ToList();
+        Assert.NotEmpty(examples);
+
+        var folder = CreateApplication("Ordo.Server");
+        foreach (var example in examples)
+        {
+            await File.WriteAllTextAsync(Path.Combine(folder, "Program.cs"), example, CancellationToken);
+            await RunDotnetAsync(folder, ["build"]);
+        }
+    }
+
+    [Fact]
+    public async Task Testing_package_runs_a_member_and_hides_the_core_assemblies()
+    {
+        const string program = """
+            await using var member = await Ordo.Testing.OrdoTestMember.StartAsync();
+            Console.WriteLine(await member.Client.GetSequence("tickets").NextAsync());
+            """;
+        await PackAsync();
+        var folder = CreateApplication("Ordo.Testing");
+        var source = Path.Combine(folder, "Program.cs");
+        await File.WriteAllTextAsync(source, $"using Ordo.Client;\n{program}", CancellationToken);
+        await RunDotnetAsync(folder, ["build", "-o", _folder["built"]]);
+        var result = await TestProcess.RunAsync(folder, Path.Combine(_folder["built"], "App"), []);
+        Assert.Equal(["1"], result.AssertSuccess());
+
+        await File.WriteAllTextAsync(source, "_ = typeof(Ordo.Raft.RaftMachine);", CancellationToken);
+        var build = await TestProcess.RunAsync(folder, "dotnet", ["build", "-nodeReuse:false"]);
+        Assert.Contains(build.OutputLines, line => line.Contains("error CS0234", StringComparison.Ordinal));
+    }
+
+    public void Dispose() => _folder.Dispose();
+
+    private async Task PackAsync()
+    {
+        string[] packOptions =
+        [
+            "-p:NoBuild=true",
+            $"-p:Configuration={Repository.BuildConfiguration}",
+            $"-p:PackageVersion={Version}",
+            $"-p:PackageOutputPath={_folder["packages"]}",
+        ];
+        await RunDotnetAsync(
+            Repository.Root,
+            [
+                "msbuild",
+                "eng/packages.proj",
+                .. packOptions,
+                "-p:IncludeSymbols=false",
+                "-p:EnablePackageValidation=false",
+            ]
+        );
+    }
+
+    /// <summary>Creates a web project without sources that references one package, and returns its folder.</summary>
+    private string CreateApplication(string package)
+    {
+        var folder = Directory.CreateDirectory(_folder["source"]).FullName;
+        WriteBuildProperties(folder);
+        File.WriteAllText(
+            Path.Combine(folder, "App.csproj"),
+            $"""
+            <Project Sdk="Microsoft.NET.Sdk.Web">
+              <ItemGroup>
+                <PackageReference Include="{package}" VersionOverride="{Version}" />
+              </ItemGroup>
+            </Project>
+            """
+        );
+        return folder;
+    }
+
+    /// <summary>
+    /// The sample with packages in place of the projects beside it. What others publish comes from where this
+    /// repository's own build has it: nothing is downloaded.
+    /// </summary>
+    private void CreateStandaloneShop(string folder)
+    {
+        var sample = Path.Combine(Repository.Root, "samples", "Shop");
+        Directory.CreateDirectory(folder);
+        foreach (var file in Directory.GetFiles(sample))
+        {
+            File.Copy(file, Path.Combine(folder, Path.GetFileName(file)));
+        }
+
+        var project = Path.Combine(folder, "Shop.csproj");
+        var text = File.ReadAllText(project);
+        foreach (var name in new[] { "Ordo.Client", "Ordo.Server" })
+        {
+            text = text.Replace(
+                $"""<ProjectReference Include="../../src/{name}/{name}.csproj" />""",
+                $"""<PackageReference Include="{name}" VersionOverride="{Version}" />""",
+                StringComparison.Ordinal
+            );
+        }
+
+        Assert.DoesNotContain("ProjectReference", text, StringComparison.Ordinal);
+        File.WriteAllText(project, text);
+        WriteBuildProperties(folder);
+    }
+
+    /// <summary>Lets the projects in a folder restore the packed packages, without any download.</summary>
+    private void WriteBuildProperties(string folder)
+    {
+        File.Copy(Repository.GetFullPath("Directory.Packages.props"), Path.Combine(folder, "Directory.Packages.props"));
+        File.WriteAllText(
+            Path.Combine(folder, "Directory.Build.props"),
+            $"""
+            <Project>
+              <PropertyGroup>
+                <TargetFramework>net10.0</TargetFramework>
+                <ImplicitUsings>enable</ImplicitUsings>
+                <Nullable>enable</Nullable>
+                <ManagePackageVersionsCentrally>true</ManagePackageVersionsCentrally>
+                <RestoreSources>{_folder["packages"]}</RestoreSources>
+                <RestorePackagesPath>{_folder["taken"]}</RestorePackagesPath>
+                <RestoreFallbackFolders>{string.Join(';', GetPackageFolders())}</RestoreFallbackFolders>
+              </PropertyGroup>
+            </Project>
+            """
+        );
+    }
+
+    private static IEnumerable<string> GetPackageFolders()
+    {
+        using var assets = JsonDocument.Parse(
+            File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "../../../obj/Shop/project.assets.json"))
+        );
+        return [.. assets.RootElement.GetProperty("packageFolders").EnumerateObject().Select(folder => folder.Name)];
+    }
+
+    private static async Task RunDotnetAsync(string folder, string[] arguments)
+    {
+        // A node that stays would hold the output open.
+        var result = await TestProcess.RunAsync(
+            folder,
+            "dotnet",
+            [.. arguments, "-v:q", "-nologo", "-nodeReuse:false"]
+        );
+        Assert.True(result.ExitCode == 0, string.Join('\n', result.OutputLines));
+    }
+}

@@ -1,0 +1,97 @@
+namespace Ordo.Samples.Tests;
+
+/// <summary>The worker as a process: it prints ids, with a member inside or from a cluster.</summary>
+public sealed class WorkerSampleTests : IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+
+    [Fact]
+    public async Task Prints_IDs_and_continues_after_a_restart()
+    {
+        for (var run = 0; run < 2; run++)
+        {
+            await using var worker = SampleAppProcess.Start(
+                "Worker",
+                _folder["worker"],
+                "--Interval",
+                "00:00:00.001",
+                "--Count",
+                "3"
+            );
+            for (var id = 1; id <= 3; id++)
+            {
+                Assert.Equal((3 * run) + id, await worker.WaitForPrintedNumberAsync("ticket"));
+            }
+
+            Assert.Equal(0, await worker.WaitForExitAsync());
+        }
+    }
+
+    [Fact]
+    public async Task Two_workers_on_one_cluster_print_each_ID_once()
+    {
+        var port = FreePorts.AllocateTcp();
+        await using var cluster = SampleAppProcess.Start(
+            "Worker",
+            _folder["cluster"],
+            "--Interval",
+            "1.00:00:00",
+            $"--Ordo:apiPort={port}"
+        );
+        Assert.Equal(1, await cluster.WaitForPrintedNumberAsync("ticket"));
+        string[] arguments = ["--Interval", "00:00:00.001", "--Count", "20", $"--Ordo:Endpoints:0=127.0.0.1:{port}"];
+        await using var first = SampleAppProcess.Start("Worker", _folder["first"], arguments);
+        await using var second = SampleAppProcess.Start("Worker", _folder["second"], arguments);
+        var ids = await Task.WhenAll(ReadIdsAsync(first, 20), ReadIdsAsync(second, 20));
+        Assert.Equal(Enumerable.Range(2, 40).Select(id => (long)id), ids.SelectMany(batch => batch).Order());
+        Assert.Equal(0, await cluster.StopAsync());
+    }
+
+    [Fact]
+    public async Task Exits_with_an_error_when_the_sequence_is_exhausted()
+    {
+        var port = FreePorts.AllocateTcp();
+        await using var cluster = SampleAppProcess.Start(
+            "Worker",
+            _folder["cluster"],
+            "--Interval",
+            "1.00:00:00",
+            $"--Ordo:apiPort={port}"
+        );
+        Assert.Equal(1, await cluster.WaitForPrintedNumberAsync("ticket"));
+        await SampleAppProcess.RecreateSequenceWithOneIdLeftAsync(port, "tickets");
+        await using var worker = SampleAppProcess.Start(
+            "Worker",
+            _folder["worker"],
+            "--Interval",
+            "00:00:00.001",
+            $"--Ordo:Endpoints:0=127.0.0.1:{port}"
+        );
+        Assert.Equal(long.MaxValue, await worker.WaitForPrintedNumberAsync("ticket"));
+        Assert.Equal(1, await worker.WaitForExitAsync());
+        await worker.WaitForLineAsync("cannot give");
+    }
+
+    [Fact]
+    public async Task Invalid_option_exits_with_an_error_that_states_the_allowed_range()
+    {
+        await using var worker = SampleAppProcess.Start("Worker", _folder["worker"], "--Ordo:apiPort=70000");
+        Assert.NotEqual(0, await worker.WaitForExitAsync());
+        Assert.Contains(worker.AllOutputLines, line =>
+            line.Contains("Ordo:apiPort is '70000'; allowed: 0 to 65535 (0 for none).", StringComparison.Ordinal)
+        );
+    }
+
+    public void Dispose() => _folder.Dispose();
+
+    private static async Task<List<long>> ReadIdsAsync(SampleAppProcess worker, int count)
+    {
+        var ids = new List<long>();
+        while (ids.Count < count)
+        {
+            ids.Add(await worker.WaitForPrintedNumberAsync("ticket"));
+        }
+
+        return ids;
+    }
+}

@@ -1,0 +1,134 @@
+namespace Ordo.EndToEnd.Tests;
+
+/// <summary><c>ordo completion</c>: a shell that took the script completes what is typed.</summary>
+public sealed class ShellCompletionTests
+{
+    /// <summary>
+    /// What bash itself does when the tabulator is pressed at the end of the line; words stand there as they were
+    /// typed.
+    /// </summary>
+    private const string TabCompletionScript = """
+        source <("$ORDO" completion bash)
+        [[ $(complete -p ordo) == *'-F _ordo ordo' ]] || exit 3
+        COMP_LINE=$LINE COMP_POINT=${#LINE}
+        read -ra COMP_WORDS <<< "$LINE"
+        [[ $LINE == *' ' ]] && COMP_WORDS+=('')
+        COMP_CWORD=$((${#COMP_WORDS[@]} - 1))
+        _ordo
+        echo "${COMPREPLY[*]}"
+        """;
+
+    [Theory]
+    [InlineData("ordo ne", "next")]
+    [InlineData("ordo seq ", "check close create ls register release rm set show void")]
+    [InlineData("ordo next invoices --c", "--count")]
+    [InlineData("ordo next --w", "--watch")]
+    [InlineData("ordo completion ", "bash pwsh zsh")]
+    [InlineData("ordo serve --exit", "")]
+    [InlineData("ordo nothing", "")]
+    public async Task Bash_completes_commands_and_options(string line, string expected)
+    {
+        Assert.Equal([expected], await GetCompletionsAsync(line));
+    }
+
+    [Fact]
+    public async Task Bash_offers_all_top_level_commands()
+    {
+        // The systems bring more of them.
+        var completions = Assert.Single(await GetCompletionsAsync("ordo ")).Split(' ');
+        Assert.Superset(
+            new HashSet<string>([
+                "bench",
+                "client",
+                "cluster",
+                "completion",
+                "demo",
+                "next",
+                "seq",
+                "serve",
+                "topic",
+                "up",
+                "wal",
+            ]),
+            completions.ToHashSet()
+        );
+    }
+
+    [Theory]
+    [InlineData("./ordo bench n", "next")]
+    [InlineData("~/ordo ne", "next")]
+    [InlineData("~/ordo seq ", "check close create ls register release rm set show void")]
+    public async Task Bash_completes_when_the_program_is_given_by_path(string line, string expected)
+    {
+        using var folder = new TemporaryFolder();
+        File.CreateSymbolicLink(Path.Combine(folder.Path, "ordo"), Repository.OrdoExecutable);
+        var result = await TestProcess.RunAsync(
+            folder.Path,
+            "/bin/bash",
+            ["-c", TabCompletionScript],
+            CreateEnvironment(line, folder.Path)
+        );
+        Assert.Equal([expected], result.AssertSuccess());
+    }
+
+    [Theory]
+    [InlineData("bash", "bash --noprofile --rcfile .zshrc -i")]
+    [InlineData("zsh", "zsh -i")]
+    public async Task Completion_works_in_an_interactive_shell(string shell, string startCommand)
+    {
+        Prerequisite.RequirePrograms("script");
+        Prerequisite.RequirePrograms(shell);
+        using var folder = new TemporaryFolder();
+        File.CreateSymbolicLink(Path.Combine(folder.Path, "ordo"), Repository.OrdoExecutable);
+        await File.WriteAllTextAsync(
+            Path.Combine(folder.Path, ".zshrc"),
+            $"source <(./ordo completion {shell})\nPS1='> '\n",
+            TestContext.Current.CancellationToken
+        );
+        await using var terminal = TestProcess.Start(
+            folder.Path,
+            "/usr/bin/script",
+            ["-qec", startCommand, "/dev/null"],
+            CreateEnvironment("", folder.Path)
+        );
+        await terminal.WriteInputLineAsync("./ordo clu\tstat\t--he\t\nexit\n"); // Three words, each begun and completed.
+        var output = string.Join('\n', (await terminal.WaitForResultAsync()).OutputLines);
+        Assert.Contains("ordo cluster status [options]", output, StringComparison.Ordinal); // The help of what was typed.
+    }
+
+    [Fact]
+    public async Task Generates_a_PowerShell_script()
+    {
+        var script = (await TestProcess.RunOrdoAsync(Path.GetTempPath(), "completion", "pwsh")).AssertSuccess();
+        Assert.Contains("    $position -= $command.Extent.StartOffset", script);
+        Assert.Contains(script, line =>
+            line.StartsWith("Register-ArgumentCompleter -Native -CommandName ordo", StringComparison.Ordinal)
+        );
+    }
+
+    [Theory]
+    [InlineData("'bash|zsh|pwsh' missing", "completion")]
+    [InlineData("The shell must be bash or zsh or pwsh, not 'fish'", "completion", "fish")]
+    public async Task Invalid_arguments_report_one_error(string expectedError, params string[] arguments) =>
+        (await TestProcess.RunOrdoAsync(Path.GetTempPath(), arguments)).AssertSingleError(2, "ordo: ", expectedError);
+
+    /// <summary>What bash offers where <c>ordo</c> is a function.</summary>
+    private static async Task<IReadOnlyList<string>> GetCompletionsAsync(string line)
+    {
+        var result = await TestProcess.RunAsync(
+            Path.GetTempPath(),
+            "/bin/bash",
+            ["-c", $"ordo() {{ \"$ORDO\" \"$@\"; }}\n{TabCompletionScript}"],
+            CreateEnvironment(line, Path.GetTempPath())
+        );
+        return result.AssertSuccess();
+    }
+
+    private static Dictionary<string, string> CreateEnvironment(string line, string home) =>
+        new()
+        {
+            ["ORDO"] = Repository.OrdoExecutable,
+            ["LINE"] = line,
+            ["HOME"] = home,
+        };
+}

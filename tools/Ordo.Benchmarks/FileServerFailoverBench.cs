@@ -1,0 +1,139 @@
+using System.Diagnostics;
+using System.Net.Sockets;
+using System.Text;
+using System.Threading.Channels;
+using Ordo.Cli.Commands;
+using Ordo.Cli.Local;
+using Ordo.CommandLine;
+
+namespace Ordo.Benchmarks;
+
+/// <summary>Measures how long the next command takes after the leader of <c>ordo classic files</c> is killed.</summary>
+internal sealed class FileServerFailoverBench(int firstPort)
+{
+    private const int ServerCount = 3;
+    private const int PortsPerServer = 3;
+    private const string NewLeaderLinePrefix = "FOLLOWER: New leader is ";
+
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
+
+    private readonly ChildProcess?[] _servers = new ChildProcess?[ServerCount];
+
+    /// <summary>For each server, the leader that it has reported last.</summary>
+    private readonly Channel<int>[] _reportedLeaders =
+    [
+        .. Enumerable
+            .Range(0, ServerCount)
+            .Select(_ =>
+                Channel.CreateBounded<int>(
+                    new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest }
+                )
+            ),
+    ];
+
+    public static CliCommand CreateCommand()
+    {
+        var rounds = CliOptions.NumberOption("--rounds", "How often the leader is killed. Default 10.", 1, 1000);
+        var command = new CliCommand(
+            "files-failover",
+            "Kills the leader of three file servers with SIGKILL, and measures the time until the next command succeeds.",
+            "dotnet run -c Release --project tools/Ordo.Benchmarks -- files-failover --rounds 20"
+        )
+        {
+            rounds,
+        };
+        command.SetAction(parsed =>
+            BenchCommand.RunCancelableAsync(async stop =>
+            {
+                using var directory = TemporaryDirectory.Create(parent: null, requireDisk: true);
+                Environment.CurrentDirectory = directory.Path; // The servers write their history files here.
+                var bench = new FileServerFailoverBench(LocalPorts.FindFreePorts(ServerCount * PortsPerServer));
+                var times = await bench.RunAsync((int)(parsed.GetValue(rounds) ?? 10), stop);
+                times.Sort();
+                Console.Out.WriteLine(
+                    $"{times.Count} failovers: median {times[times.Count / 2]:F0} ms, maximum {times[^1]:F0} ms. No change was lost or doubled."
+                );
+            })
+        );
+        return command;
+    }
+
+    /// <summary>Returns the milliseconds from each kill to the response to the next command.</summary>
+    private async Task<List<double>> RunAsync(int rounds, CancellationToken stop)
+    {
+        var all = Enumerable.Range(0, ServerCount).ToList();
+        var config = all.Select(server =>
+            $"{server} 127.0.0.1 {GetPort(server, 0)} {GetPort(server, 1)} {GetPort(server, 2)}"
+        );
+        await File.WriteAllLinesAsync("servers.config", config, stop);
+        try
+        {
+            all.ForEach(StartServer);
+            var leader = (await Task.WhenAll(all.Select(server => WaitForLeaderAsync(server, stop))))[0];
+            await SendAndVerifyAsync(leader, "create log", "CREATED", stop);
+            var contents = new StringBuilder();
+            List<double> times = [];
+            for (var round = 0; round < rounds; round++)
+            {
+                var survivor = (leader + 1 + (round % 2)) % ServerCount;
+                var killedAt = Stopwatch.GetTimestamp();
+                await _servers[leader]!.KillAsync();
+                await SendAndVerifyAsync(survivor, $"append log {round}", "WROTE", stop);
+                times.Add(Stopwatch.GetElapsedTime(killedAt).TotalMilliseconds);
+
+                var killed = leader;
+                StartServer(killed);
+                leader = await WaitForLeaderAsync(killed, stop);
+                contents.Append($"{round}\n");
+                await SendAndVerifyAsync(killed, "read log", $"'log':\n{contents}", stop);
+            }
+
+            return times;
+        }
+        finally
+        {
+            foreach (var server in _servers.OfType<ChildProcess>())
+            {
+                await server.StopAsync();
+                server.Dispose();
+            }
+        }
+    }
+
+    private int GetPort(int server, int offset) => firstPort + (server * PortsPerServer) + offset;
+
+    private void StartServer(int server)
+    {
+        _servers[server]?.Dispose();
+        _reportedLeaders[server].Reader.TryRead(out _);
+        _servers[server] = ChildProcess.Start(["classic", "files", $"{server}", "servers.config"], line =>
+        {
+            if (line.StartsWith(NewLeaderLinePrefix, StringComparison.Ordinal))
+            {
+                _reportedLeaders[server].Writer.TryWrite(int.Parse(line.AsSpan(NewLeaderLinePrefix.Length)));
+            }
+        });
+    }
+
+    private Task<int> WaitForLeaderAsync(int server, CancellationToken stop) =>
+        _reportedLeaders[server].Reader.ReadAsync(stop).AsTask().WaitAsync(StartTimeout, stop);
+
+    private async Task SendAndVerifyAsync(int server, string command, string expected, CancellationToken stop)
+    {
+        using var client = new TcpClient();
+        await client.ConnectAsync("127.0.0.1", GetPort(server, 2), stop);
+        var request = Convert.ToBase64String(Encoding.UTF8.GetBytes(command));
+        var stream = client.GetStream();
+        await stream.WriteAsync(Encoding.ASCII.GetBytes(request), stop);
+        client.Client.Shutdown(SocketShutdown.Send);
+        using var reader = new StreamReader(stream);
+        var response = Encoding.UTF8.GetString(Convert.FromBase64String(await reader.ReadToEndAsync(stop)));
+        var isExpected = command.StartsWith("read", StringComparison.Ordinal)
+            ? response.EndsWith(expected, StringComparison.Ordinal)
+            : response.Contains(expected, StringComparison.Ordinal);
+        if (!isExpected)
+        {
+            throw new CommandException($"Server {server} answered '{command}' with: {response.Trim()}");
+        }
+    }
+}

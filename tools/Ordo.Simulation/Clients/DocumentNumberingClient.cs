@@ -1,0 +1,183 @@
+using Ordo.StateMachine;
+
+namespace Ordo.Simulation;
+
+/// <summary>
+/// Numbers documents at the turn of a year, by a clock of its own that is some time off. Some orders fail for good, so
+/// that their numbers are void; now and then the register is archived, or the old year closed for a while.
+/// </summary>
+internal sealed class DocumentNumberingClient : SimulatedClient
+{
+    public const string RegisterName = "documents";
+
+    private static readonly DateOnly LastDayOfYear = new(2026, 12, 31);
+    private static readonly TimeSpan TimeUntilNewYear = TimeSpan.FromSeconds(30);
+
+    private readonly TimeSpan _clockOffset;
+    private readonly List<(IssueNumbersCommand Command, string Text)> _issuedNumbers = [];
+    private bool _isRegisterCreated;
+    private int _documentCount;
+
+    public DocumentNumberingClient(SimulationWorld world, int number)
+        : base(world, number) => _clockOffset = Random.NextInRange(TimeSpan.FromSeconds(-10), TimeSpan.FromSeconds(10));
+
+    protected override void SendNextRequest()
+    {
+        if (!_isRegisterCreated)
+        {
+            SendWithoutRetry(
+                new CreateRegisterCommand(
+                    RegisterName,
+                    "INV-{yyyy}-{id:000}",
+                    new PeriodRule(PeriodKind.Year),
+                    IsChronological: true
+                ),
+                _ => _isRegisterCreated = true
+            );
+            return;
+        }
+
+        switch (Random.Next(20))
+        {
+            case < 2 when _issuedNumbers.Count > 0:
+                var (command, text) = _issuedNumbers[Random.Next(_issuedNumbers.Count)];
+                SendWithoutRetry(
+                    new VoidNumberCommand(RegisterName, text, "paid elsewhere"),
+                    _ => { },
+                    continuation: () => IssueNumbers(command, startPosition: 0)
+                );
+                break;
+            case 2 when _issuedNumbers.Count > 0:
+                IssueNumbers(
+                    _issuedNumbers[Random.Next(_issuedNumbers.Count)].Command with
+                    {
+                        Date = GetLocalDate(),
+                    },
+                    startPosition: 0
+                );
+                break;
+            case 3:
+                ArchiveNumbers();
+                break;
+            case 4 when Random.NextBool(0.2):
+                SendWithoutRetry(
+                    new ClosePeriodCommand(RegisterName, "2026"),
+                    _ => { },
+                    continuation: () =>
+                        SendWithoutRetry(new ClosePeriodCommand(RegisterName, "2026", IsClosed: false), _ => { })
+                );
+                break;
+            default:
+                IssueNumbers(
+                    new IssueNumbersCommand(
+                        RegisterName,
+                        GetLocalDate(),
+                        Random.NextBool(0.8) ? 1 : 3,
+                        $"{ClientNumber}-{++_documentCount}"
+                    ),
+                    World.Checkers.Linearizability.AcknowledgedPosition
+                );
+                break;
+        }
+    }
+
+    private DateOnly GetLocalDate() =>
+        World.EventQueue.Now - default(Primitives.Instant) + _clockOffset < TimeUntilNewYear
+            ? LastDayOfYear
+            : LastDayOfYear.AddDays(1);
+
+    /// <summary>
+    /// Asks until there is an answer: the same key gets the same numbers, whatever the date is by then.
+    /// </summary>
+    /// <param name="startPosition">What was answered to anybody when the first attempt began; 0 when an earlier request has got
+    /// the numbers.</param>
+    private void IssueNumbers(IssueNumbersCommand command, ulong startPosition)
+    {
+        SendCommand(PickHost(), command, session: null, (_, outcome, result) =>
+        {
+            if (outcome != AttemptOutcome.Completed)
+            {
+                RetryLater(() =>
+                    IssueNumbers(IsStopping ? command : command with { Date = GetLocalDate() }, startPosition)
+                );
+                return;
+            }
+
+            if (result.Status == CommandStatus.Ok)
+            {
+                var execution = World.Checkers.ExactlyOnce.CheckResponse(RegisterName, command.IdempotencyKey!, result);
+                World.Checkers.Linearizability.OnCommandCompleted(
+                    startPosition,
+                    execution.Position,
+                    $"document {command.IdempotencyKey}"
+                );
+                _issuedNumbers.Add((command, result.NumberTemplate!.Format(result.FirstValue)));
+            }
+
+            ScheduleNextRequest();
+        });
+    }
+
+    /// <summary>
+    /// Writes down what a member has, and only then has it removed; whatever goes wrong on the way, there will be
+    /// another archive.
+    /// </summary>
+    private void ArchiveNumbers() =>
+        new StateReadAttempt(
+            World,
+            PickHost(),
+            state =>
+            {
+                var (numbers, cursor) = (new List<IssuedNumberDescription>(), default(RegisterCursor));
+                while (
+                    state.Registers.ReadPage(RegisterName, new RegisterQuery(), cursor, state.Position, limit: 50).Page
+                        is { } page
+                )
+                {
+                    numbers.AddRange(page.Numbers);
+                    cursor = page.NextCursor;
+                    if (page.IsLastPage)
+                    {
+                        break;
+                    }
+                }
+
+                return () =>
+                {
+                    World.Checkers.RegisterNumberChecker.OnArchiveWritten(numbers);
+                    SendArchiveCommand(new ArchiveNumbersCommand(RegisterName, "", cursor.AsOfLogPosition));
+                };
+            },
+            ScheduleNextRequest,
+            isLocal: Random.NextBool(0.5)
+        ).Start(PickTimeout());
+
+    private void SendArchiveCommand(ArchiveNumbersCommand archive)
+    {
+        if (archive.Position == 0)
+        {
+            ScheduleNextRequest(); // That member has no register yet.
+            return;
+        }
+
+        SendCommand(PickHost(), archive, session: null, (_, outcome, result) =>
+        {
+            World.Counters.NumbersArchived += outcome == AttemptOutcome.Completed ? result.LastValue : 0;
+            ScheduleNextRequest();
+        });
+    }
+
+    private void SendWithoutRetry(Command command, Action<CommandResult> onResult, Action? continuation = null) =>
+        SendCommand(PickHost(), command, session: null, (_, outcome, result) =>
+        {
+            if (outcome == AttemptOutcome.Completed)
+            {
+                onResult(result);
+                (continuation ?? ScheduleNextRequest)();
+            }
+            else
+            {
+                ScheduleNextRequest();
+            }
+        });
+}

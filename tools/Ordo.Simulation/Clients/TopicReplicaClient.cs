@@ -1,0 +1,112 @@
+using System.Text;
+using Ordo.Primitives;
+using Ordo.StateMachine;
+
+namespace Ordo.Simulation;
+
+/// <summary>
+/// A small object that the messages of a topic make. At times it saves a checkpoint, or is lost and begins from the
+/// newest one.
+/// </summary>
+/// <remarks>It cannot apply messages that begin with <c>!</c>, and has them skipped.</remarks>
+internal sealed class TopicReplicaClient(SimulationWorld world, int number)
+    : TopicReaderClient(world, number, CheckpointedTopic)
+{
+    private const int CheckpointPartCount = 2;
+
+    private ulong _stateHash;
+
+    /// <summary>What a message makes of the object.</summary>
+    public static ulong ApplyMessage(ulong state, string message) =>
+        message[0] == '!' ? state : Hash64.Compute(Encoding.ASCII.GetBytes(message), state);
+
+    protected override void HandleMessages(TopicPage page)
+    {
+        foreach (var message in page.Messages)
+        {
+            var text = TopicOffsetChecker.DecodeText(message.Data);
+            if (text[0] == '!' && !message.IsSkipped)
+            {
+                SendWithoutRetry(new SkipMessageCommand(Topic, message.Offset, page.TopicId), ScheduleNextRequest);
+                return;
+            }
+
+            _stateHash = ApplyMessage(_stateHash, text);
+            Cursor = new TopicCursor(page.TopicId, message.Offset + 1);
+            World.Checkers.ReplicaStateChecker.CheckState(page.TopicId, message.Offset, _stateHash);
+        }
+
+        if (Random.NextBool(0.1))
+        {
+            SaveCheckpoint(Random.NextUInt64(), part: 0);
+        }
+        else if (Random.NextBool(0.03))
+        {
+            LoadCheckpoint();
+        }
+        else
+        {
+            ScheduleNextRequest();
+        }
+    }
+
+    protected override void HandleOffsetOutOfRange(TopicPage page) => LoadCheckpoint();
+
+    /// <summary>Brings its parts one by one; whatever goes wrong, there will be another checkpoint.</summary>
+    private void SaveCheckpoint(ulong uploadId, int part)
+    {
+        if (part < CheckpointPartCount)
+        {
+            var bytes = BitConverter.GetBytes(_stateHash).AsMemory(part * sizeof(uint), sizeof(uint));
+            SendWithoutRetry(new CheckpointPartCommand(Topic, uploadId, part, bytes), () =>
+                SaveCheckpoint(uploadId, part + 1)
+            );
+            return;
+        }
+
+        // Only from the first checkpoint on may the topic have limits: before, they would let go what no replica has
+        // seen.
+        SendWithoutRetry(
+            new SealCheckpointCommand(Topic, uploadId, CheckpointPartCount, Cursor.NextOffset - 1, Cursor.TopicId),
+            () =>
+            {
+                World.Counters.CheckpointsSaved++;
+                SendWithoutRetry(new SetTopicCommand(Topic, PickRetention(), IsUpdate: true), ScheduleNextRequest);
+            }
+        );
+    }
+
+    private void SendWithoutRetry(Command command, Action onSuccess) =>
+        SendCommand(PickHost(), command, session: null, (_, outcome, result) =>
+        {
+            if (outcome == AttemptOutcome.Completed && result.Status == CommandStatus.Ok)
+            {
+                onSuccess();
+            }
+            else
+            {
+                ScheduleNextRequest();
+            }
+        });
+
+    private void LoadCheckpoint() =>
+        ReadTopicTable(topics =>
+        {
+            var checkpoint = topics.FindCheckpoint(Topic);
+            return () => RestoreFromCheckpoint(checkpoint);
+        });
+
+    private void RestoreFromCheckpoint(TopicCheckpoint? checkpoint)
+    {
+        (_stateHash, Cursor) = (0, new TopicCursor(0, 1));
+        if (checkpoint is not null)
+        {
+            _stateHash = BitConverter.ToUInt64([.. checkpoint.Parts.SelectMany(part => part.ToArray())]);
+            Cursor = new TopicCursor(checkpoint.TopicId, checkpoint.Offset + 1);
+            World.Checkers.ReplicaStateChecker.CheckState(checkpoint.TopicId, checkpoint.Offset, _stateHash);
+            World.Counters.CheckpointsLoaded++;
+        }
+
+        ScheduleNextRequest();
+    }
+}
