@@ -34,7 +34,7 @@ internal sealed class JsonWalPrinter(TextWriter output) : WalPrinter
             json.WriteEndArray();
         });
 
-    protected override void WriteTailMarker(ScannedRecord record) => WriteItem("seal", record, json =>
+    protected override void WriteTailMarker(ScannedRecord record) => WriteItem("tail-marker", record, json =>
         {
             json.WriteNumber("number", record.RecordNumber);
             json.WriteNumber("lastFlushedRecord", record.LastFlushedRecordNumber);

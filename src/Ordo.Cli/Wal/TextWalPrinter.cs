@@ -30,7 +30,7 @@ internal sealed class TextWalPrinter(TextWriter output) : WalPrinter
 
     protected override void WriteTailMarker(ScannedRecord record) =>
         output.WriteLine(
-            $"  record {record.RecordNumber} at {record.Offset}: the seal behind record {record.LastFlushedRecordNumber}"
+            $"  record {record.RecordNumber} at {record.Offset}: tail marker after record {record.LastFlushedRecordNumber}"
         );
 
     protected override void WriteUnknownRecord(ScannedRecord record) =>

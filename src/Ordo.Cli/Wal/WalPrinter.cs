@@ -19,8 +19,8 @@ internal abstract partial class WalPrinter
             case ScannedSegment segment:
                 WriteSegment(segment);
                 break;
-            case ScannedRecord { Payload.IsEmpty: true } seal:
-                WriteTailMarker(seal);
+            case ScannedRecord { Payload.IsEmpty: true } marker:
+                WriteTailMarker(marker);
                 break;
             case ScannedRecord record when LogRecord.TryRead(record.Payload) is { } content:
                 WriteRecord(record, content);

@@ -27,7 +27,7 @@ public sealed class WalPrinterTests
                 entry 1 term 3: no-op
                 entry 2 term 3: next-ids name=invoices count=5 key=order-1 origin=2/1/1 time=2026-11-21T00:00:00.000Z session=9/2/1
                 entry 3 term 3: create-sequence name=tickets start=100 step=10 keyRetentionMs=5000 origin=2/1/2 time=2026-11-21T00:00:00.000Z
-              record 3 at 224: the seal behind record 2
+              record 3 at 224: tail marker after record 2
               record 4 at 256: 3 bytes that make no sense to this version
             end in wal-0000000000000001.log at 296: record 5 comes next
             """,
@@ -95,7 +95,7 @@ public sealed class WalPrinterTests
         var printed = Print(CreateSampleLog(), output => new JsonWalPrinter(output)).Split('\n');
         var lines = printed.Select(line => JsonDocument.Parse(line).RootElement).ToList();
         Assert.Equal(
-            ["segment", "record", "record", "seal", "unknown", "end"],
+            ["segment", "record", "record", "tail-marker", "unknown", "end"],
             lines.Select(line => line.GetProperty("item").GetString())
         );
         Assert.Equal(

@@ -138,7 +138,7 @@ public sealed class IdAllocationTests
             await harness.Client.GetSequence("gone").NextAsync()
         );
         Assert.Equal(
-            (OrdoErrorCode.SequenceRemoved, "Said by the test: removed."),
+            (OrdoErrorCode.SequenceRemoved, "Said by the test: sequence-removed."),
             (rejected.ErrorCode, rejected.Message)
         );
     }

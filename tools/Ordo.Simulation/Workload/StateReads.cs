@@ -26,22 +26,22 @@ internal static class StateReads
         new("SequenceTable.TryGet", (state, random) =>
             $"{state.Sequences.TryGet(PickSequenceName(state, random), out var info)} {info}"
         ),
-        new("SequenceTable.TryGetKey", (state, random) =>
+        new("SequenceTable.TryGetIdempotencyKeyInfo", (state, random) =>
             $"{state.Sequences.TryGetIdempotencyKeyInfo(PickSequenceName(state, random), PickIdempotencyKey(random), state.TimeMs, out var key)} {key}"
         ),
-        new("RegisterTable.Describe", DescribeRegister),
+        new("RegisterTable.DescribeRegister", DescribeRegister),
         new("RegisterTable.ReadPage", ReadRegister),
         new("TopicTable.List", (state, _) => JoinWithCommas(state.Topics.List("", MaxListedNames).Select(FormatTopic))),
         new("TopicTable.Find", (state, random) => FormatTopic(state.Topics.Find(PickTopicName(random)))),
-        new("TopicTable.BindCursor", (state, random) =>
+        new("TopicTable.BindCursorToTopicId", (state, random) =>
             $"{state.Topics.BindCursorToTopicId(PickTopicName(random), new TopicCursor(0, 1))}"
         ),
-        new("TopicTable.Read", ReadTopic),
+        new("TopicTable.ReadPage", ReadTopic),
         new("TopicTable.FindCheckpoint", FindCheckpoint),
         new("SessionTable.PrecheckRequest", (state, random) =>
             $"{state.Sessions.PrecheckRequest(PickSessionRequestId(state, random))}"
         ),
-        new("OrdoState.TryFindResult", FindStoredResult),
+        new("OrdoState.TryFindStoredResult", FindStoredResult),
         new("AccessTable.Users", (state, _) =>
             JoinWithCommas(
                 state.Access.Users.Select(user => $"{user.Name} {user.Id} {user.TokenId} {JoinWithCommas(user.Rules)}")
