@@ -26,7 +26,9 @@ public enum LogWorkerAction
 public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
 {
     private static readonly TimeSpan FreeSpacePollInterval = TimeSpan.FromMilliseconds(250); // How often a full disk is looked at again.
-    private static readonly TimeSpan TailMarkerIdleDelay = TimeSpan.FromSeconds(1); // How long the log is idle before its newest record is sealed.
+
+    /// <summary>How long the log is idle before a tail marker is appended.</summary>
+    private static readonly TimeSpan TailMarkerIdleDelay = TimeSpan.FromSeconds(1);
 
     private LogRecord? _pendingRecord;
     private bool _isPendingRecordWritten;
@@ -93,7 +95,7 @@ public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
     }
 
     /// <summary>
-    /// Does what was given, unless there is no room for it (it was not acknowledged), and seals the newest record.
+    /// Runs the queued jobs and appends a tail marker. Jobs that do not fit on the disk were not acknowledged.
     /// </summary>
     public void Drain()
     {

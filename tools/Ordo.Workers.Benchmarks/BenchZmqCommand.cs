@@ -1,4 +1,5 @@
 using Ordo.CommandLine;
+using Ordo.Systems;
 using Ordo.Workers.ZeroMq;
 
 namespace Ordo.Workers.Benchmarks;

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Ordo.Chord.Classic;
 using Ordo.Chord.Registry;
 using Ordo.CommandLine;
+using Ordo.Systems;
 
 namespace Ordo.Chord.Commands;
 

@@ -9,6 +9,7 @@ using Ordo.Chord.Transport;
 using Ordo.Chord.Web;
 using Ordo.CommandLine;
 using Ordo.Primitives;
+using Ordo.Systems;
 using Ordo.Systems.Hosting;
 
 namespace Ordo.Chord.Node;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Ordo.CommandLine;
+using Ordo.Systems;
 
 namespace Ordo.Classics.Primary;
 

@@ -7,6 +7,7 @@ using Ordo.CommandLine;
 using Ordo.Olympics.Api;
 using Ordo.Olympics.Core;
 using Ordo.Olympics.Web;
+using Ordo.Systems;
 using Ordo.Systems.Hosting;
 
 namespace Ordo.Olympics.Commands;

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Net;
 using Ordo.CommandLine;
 using Ordo.Primitives;
+using Ordo.Systems;
 using Ordo.Transfer.Core.Classic;
 using Ordo.Transfer.Keys;
 using Ordo.Transfer.Receiving;

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Net;
 using System.Net.Sockets;
 using Ordo.CommandLine;
+using Ordo.Systems;
 using Ordo.Workers.Core.Framing;
 using Ordo.Workers.Tcp;
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Ordo.CommandLine;
+using Ordo.Systems;
 using Ordo.Workers.ZeroMq;
 
 namespace Ordo.Workers.Commands;

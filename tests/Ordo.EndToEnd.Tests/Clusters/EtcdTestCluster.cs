@@ -146,7 +146,7 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
                     "--keys-only",
                     "--sort-by",
                     "CREATE",
-                    "--backend",
+                    "--order",
                     "ASCEND",
                     "--limit",
                     "1",

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Ordo.CommandLine.Tests.Output;
+namespace Ordo.Systems.Tests;
 
 /// <summary>Lines for a reader that is slow.</summary>
 public sealed class LinePrinterTests

@@ -1,6 +1,6 @@
 using System.Threading.Channels;
 
-namespace Ordo.CommandLine;
+namespace Ordo.Systems;
 
 /// <summary>What a <see cref="LinePrinter"/> does with a reader that is slow.</summary>
 public sealed record LinePrinterOptions
