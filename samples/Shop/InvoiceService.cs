@@ -10,8 +10,8 @@ namespace Shop;
 /// </summary>
 internal sealed class InvoiceService(ShopDatabase database, IOrdoClient ordo, TimeProvider clock)
 {
-    private readonly ISequence _invoices = ordo.GetSequence("invoices");
-    private readonly ISequence _creditNotes = ordo.GetSequence("credit-notes");
+    private readonly ISequence _invoiceSequence = ordo.GetSequence("invoices");
+    private readonly ISequence _creditNoteSequence = ordo.GetSequence("credit-notes");
     private bool _sequencesCreated;
 
     /// <summary>What a document of this moment is dated, where the shop is: its year ends there, and not at midnight in
@@ -36,7 +36,7 @@ internal sealed class InvoiceService(ShopDatabase database, IOrdoClient ordo, Ti
                     ? null
                     : documents.Find(order.Id, isCreditNote: false)
                         ?? documents.Add(
-                            await IssueNumberAsync(_invoices, order.Id, cancellationToken),
+                            await IssueNumberAsync(_invoiceSequence, order.Id, cancellationToken),
                             order.Id,
                             order.Customer,
                             order.Cents,
@@ -59,7 +59,7 @@ internal sealed class InvoiceService(ShopDatabase database, IOrdoClient ordo, Ti
                 {
                     return documents.Find(orderId, isCreditNote: true)
                         ?? documents.Add(
-                            await IssueNumberAsync(_creditNotes, orderId, cancellationToken),
+                            await IssueNumberAsync(_creditNoteSequence, orderId, cancellationToken),
                             orderId,
                             invoice.Customer,
                             -invoice.Cents,
@@ -87,8 +87,8 @@ internal sealed class InvoiceService(ShopDatabase database, IOrdoClient ordo, Ti
     {
         try
         {
-            var (number, _) = await IssueNumberAsync(_invoices, orderId, cancellationToken);
-            await _invoices.VoidNumberAsync(number, $"order {orderId}: {reason}", cancellationToken);
+            var (number, _) = await IssueNumberAsync(_invoiceSequence, orderId, cancellationToken);
+            await _invoiceSequence.VoidNumberAsync(number, $"order {orderId}: {reason}", cancellationToken);
         }
         catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.NumberVoided)
         {
@@ -106,8 +106,8 @@ internal sealed class InvoiceService(ShopDatabase database, IOrdoClient ordo, Ti
     {
         if (!_sequencesCreated)
         {
-            await _invoices.CreateAsync(CreateYearlyFormat("INV"), cancellationToken); // The same again changes nothing.
-            await _creditNotes.CreateAsync(CreateYearlyFormat("CN"), cancellationToken);
+            await _invoiceSequence.CreateAsync(CreateYearlyFormat("INV"), cancellationToken); // The same again changes nothing.
+            await _creditNoteSequence.CreateAsync(CreateYearlyFormat("CN"), cancellationToken);
             _sequencesCreated = true;
         }
 

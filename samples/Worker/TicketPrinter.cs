@@ -13,9 +13,9 @@ internal sealed partial class TicketPrinter(
     ILogger<TicketPrinter> logger
 ) : BackgroundService
 {
-    private readonly ISequence _tickets = ordo.GetSequence("tickets");
+    private readonly ISequence _ticketSequence = ordo.GetSequence("tickets");
     private readonly TimeSpan _interval = configuration.GetValue("Interval", TimeSpan.FromSeconds(1));
-    private readonly int _count = configuration.GetValue("Count", int.MaxValue);
+    private readonly int _maxTicketCount = configuration.GetValue("Count", int.MaxValue);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -37,7 +37,7 @@ internal sealed partial class TicketPrinter(
     private async Task PrintAsync(CancellationToken stoppingToken)
     {
         using var timer = new PeriodicTimer(_interval);
-        for (var printed = 0; printed < _count && !stoppingToken.IsCancellationRequested; )
+        for (var printed = 0; printed < _maxTicketCount && !stoppingToken.IsCancellationRequested; )
         {
             if (await TryPrintAsync(stoppingToken))
             {
@@ -52,7 +52,7 @@ internal sealed partial class TicketPrinter(
     {
         try
         {
-            Console.WriteLine($"ticket {await _tickets.NextAsync(stoppingToken)}");
+            Console.WriteLine($"ticket {await _ticketSequence.NextAsync(stoppingToken)}");
             return true;
         }
         catch (OrdoCanceledException canceled)

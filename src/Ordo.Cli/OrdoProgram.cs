@@ -19,7 +19,7 @@ internal static class OrdoProgram
     /// <summary>
     /// The verbs in the order of the help text. Only the one that is called is built, or all to list them.
     /// </summary>
-    private static readonly (string Name, Func<CliCommand> Create)[] Commands =
+    private static readonly (string Name, Func<CliCommand> Create)[] CommandFactories =
     [
         ("up", UpCommand.Create),
         ("serve", ServeCommand.Create),
@@ -43,8 +43,8 @@ internal static class OrdoProgram
     /// <summary>Runs the verb that the arguments name: one of these, or of those that another program adds.</summary>
     public static int Run(string[] args, params (string Name, Func<CliCommand> Create)[] extraCommands)
     {
-        StandardOutput.Install();
-        var parsed = CreateRootCommand(args, [.. Commands, .. extraCommands])
+        StandardOutput.InstallAsConsoleOut();
+        var parsed = CreateRootCommand(args, [.. CommandFactories, .. extraCommands])
             .Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
         if (parsed.Action is null or ParseErrorAction)
         {
@@ -80,7 +80,7 @@ internal static class OrdoProgram
         if (
             args is not [var commandName, ..]
             || commandName.StartsWith('[')
-            || args.Contains(ParentWatcher.ChildArgument)
+            || args.Contains(ParentWatcher.ChildCommandLineArgument)
         )
         {
             return;

@@ -21,9 +21,9 @@ internal sealed record ClientSettings(
     private static readonly TimeSpan MaxTimeout = TimeSpan.FromMinutes(10);
 
     /// <summary>What says who asks; null for nothing.</summary>
-    public string? Token { get; init; }
+    public string? AccessToken { get; init; }
 
-    public X509Certificate2? Certificate { get; init; }
+    public X509Certificate2? ClientCertificate { get; init; }
 
     /// <summary>How long other listed members may take, before the first id, to say which cluster is theirs.</summary>
     public TimeSpan ClusterIdCheckTimeout { get; init; } = TimeSpan.FromMilliseconds(250);
@@ -92,8 +92,8 @@ internal sealed record ClientSettings(
             random
         )
         {
-            Token = options.Token,
-            Certificate = string.IsNullOrEmpty(options.Certificate)
+            AccessToken = options.Token,
+            ClientCertificate = string.IsNullOrEmpty(options.Certificate)
                 ? null
                 : PemCertificate.Load(options.Certificate, options.CertificateKey),
         };

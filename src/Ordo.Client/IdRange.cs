@@ -16,13 +16,13 @@ public readonly record struct IdRange(long First, long Last, long Step = 1) : IR
     private const char Separator = '\n'; // No format has it.
 
     // Strings as they came, so that equal ranges are equal, and nobody pays for what he does not look at.
-    private readonly string? _formattedNumbers;
-    private readonly string? _date;
+    private readonly string? _joinedFormattedNumbers;
+    private readonly string? _documentDateText;
 
     /// <param name="formattedNumbers">Each number as it is printed, a line each.</param>
     /// <param name="date">The date in the form of ISO 8601.</param>
     internal IdRange(long first, long last, string formattedNumbers, string date)
-        : this(first, last) => (_formattedNumbers, _date) = (formattedNumbers, date);
+        : this(first, last) => (_joinedFormattedNumbers, _documentDateText) = (formattedNumbers, date);
 
     /// <summary>
     /// Whether the key had these ids before this call: another one was given them, and may have used them or not.
@@ -38,15 +38,18 @@ public readonly record struct IdRange(long First, long Last, long Step = 1) : IR
     /// <summary>Of a sequence with a format: each number as it is printed, in their order. Empty for ids.</summary>
     public IReadOnlyList<string> FormattedNumbers
     {
-        get => _formattedNumbers is null ? [] : _formattedNumbers.Split(Separator);
-        init => _formattedNumbers = value.Count == 0 ? null : string.Join(Separator, value);
+        get => _joinedFormattedNumbers is null ? [] : _joinedFormattedNumbers.Split(Separator);
+        init => _joinedFormattedNumbers = value.Count == 0 ? null : string.Join(Separator, value);
     }
 
     /// <summary>Of a sequence with a format: the date that the documents must bear. Null for ids.</summary>
     public DateOnly? DocumentDate
     {
-        get => _date is null ? null : DateOnly.ParseExact(_date, "O", CultureInfo.InvariantCulture);
-        init => _date = value?.ToString("O", CultureInfo.InvariantCulture);
+        get =>
+            _documentDateText is null
+                ? null
+                : DateOnly.ParseExact(_documentDateText, "O", CultureInfo.InvariantCulture);
+        init => _documentDateText = value?.ToString("O", CultureInfo.InvariantCulture);
     }
 
     /// <summary>How many ids these are.</summary>

@@ -35,19 +35,19 @@ public sealed class OrdoClient : IOrdoClient, IReplicaOwner, IDisposable
     internal OrdoClient(ClientSettings settings, ILoggerFactory? loggerFactory = null)
     {
         _settings = settings;
-        Connections = new MemberConnectionManager(
+        ConnectionManager = new MemberConnectionManager(
             settings,
             (ILogger?)loggerFactory?.CreateLogger<OrdoClient>() ?? NullLogger.Instance,
             _closingSource.Token
         );
-        Streams = new SessionStreamPool(Connections, settings, _closingSource.Token);
-        Invoker = new UnaryCallInvoker(Connections, settings, _closingSource.Token);
-        SessionWriter = new SessionWriter(Invoker);
+        StreamPool = new SessionStreamPool(ConnectionManager, settings, _closingSource.Token);
+        UnaryInvoker = new UnaryCallInvoker(ConnectionManager, settings, _closingSource.Token);
+        SessionWriter = new SessionWriter(UnaryInvoker);
     }
 
-    internal MemberConnectionManager Connections { get; }
-    internal SessionStreamPool Streams { get; }
-    internal UnaryCallInvoker Invoker { get; }
+    internal MemberConnectionManager ConnectionManager { get; }
+    internal SessionStreamPool StreamPool { get; }
+    internal UnaryCallInvoker UnaryInvoker { get; }
     internal SessionWriter SessionWriter { get; }
     internal ReplicaRegistry Replicas { get; } = new();
 
@@ -70,9 +70,9 @@ public sealed class OrdoClient : IOrdoClient, IReplicaOwner, IDisposable
         ListReply page;
         do
         {
-            page = await Invoker
+            page = await UnaryInvoker
                 .InvokeReadAsync(
-                    static (member, request, options) => member.Sequences.ListAsync(request, options),
+                    static (member, request, options) => member.SequencesClient.ListAsync(request, options),
                     request,
                     cancellationToken
                 )
@@ -103,9 +103,9 @@ public sealed class OrdoClient : IOrdoClient, IReplicaOwner, IDisposable
         ListTopicsReply page;
         do
         {
-            page = await Invoker
+            page = await UnaryInvoker
                 .InvokeReadAsync(
-                    static (member, request, options) => member.Topics.ListAsync(request, options),
+                    static (member, request, options) => member.TopicsClient.ListAsync(request, options),
                     request,
                     cancellationToken
                 )
@@ -122,7 +122,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaOwner, IDisposable
     /// <inheritdoc/>
     public async Task<ClusterInfo> DescribeClusterAsync(CancellationToken cancellationToken = default) =>
         ProtocolMapper.ToClusterInfo(
-            await Invoker
+            await UnaryInvoker
                 .InvokeReadAsync(UnaryCallInvoker.DescribeRpc, new DescribeRequest(), cancellationToken)
                 .ConfigureAwait(false)
         );
@@ -139,10 +139,10 @@ public sealed class OrdoClient : IOrdoClient, IReplicaOwner, IDisposable
         }
 
         await _closingSource.CancelAsync().ConfigureAwait(false);
-        var sessions = await Streams.CloseAsync().ConfigureAwait(false);
-        await Invoker.CloseSessionsAsync([.. sessions, SessionWriter.SessionId]).ConfigureAwait(false);
-        await Connections.DisposeAsync().ConfigureAwait(false);
-        _settings.Certificate?.Dispose();
+        var sessions = await StreamPool.CloseAsync().ConfigureAwait(false);
+        await UnaryInvoker.CloseSessionsAsync([.. sessions, SessionWriter.SessionId]).ConfigureAwait(false);
+        await ConnectionManager.DisposeAsync().ConfigureAwait(false);
+        _settings.ClientCertificate?.Dispose();
         _closingSource.Dispose();
     }
 
@@ -158,9 +158,9 @@ public sealed class OrdoClient : IOrdoClient, IReplicaOwner, IDisposable
         }
 
         _closingSource.Cancel();
-        Streams.Close();
-        Connections.Close();
-        _settings.Certificate?.Dispose();
+        StreamPool.Close();
+        ConnectionManager.Close();
+        _settings.ClientCertificate?.Dispose();
         _closingSource.Dispose();
     }
 
@@ -219,7 +219,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaOwner, IDisposable
         }
         else
         {
-            Streams.SubmitRequest(request);
+            StreamPool.SubmitRequest(request);
         }
 
         return request;

@@ -13,33 +13,33 @@ public static class OrdoClientTelemetry
 
     private static readonly ActivitySource ActivitySource = new(Name);
     private static readonly Meter Meter = new(Name);
-    private static readonly Counter<long> IdCount = Meter.CreateCounter<long>(
+    private static readonly Counter<long> IdCounter = Meter.CreateCounter<long>(
         "ordo.client.ids",
         "{id}",
         "Ids that callers got."
     );
-    private static readonly Counter<long> FailureCount = Meter.CreateCounter<long>(
+    private static readonly Counter<long> FailureCounter = Meter.CreateCounter<long>(
         "ordo.client.failures",
         "{call}",
         "Calls that ended otherwise; the tag outcome says how."
     );
-    private static readonly Counter<long> RetryCount = Meter.CreateCounter<long>(
+    private static readonly Counter<long> RetryCounter = Meter.CreateCounter<long>(
         "ordo.client.retries",
         "{request}",
         "Requests of all kinds that were sent once more."
     );
-    private static readonly Counter<long> ConnectionCount = Meter.CreateCounter<long>(
+    private static readonly Counter<long> ConnectionCounter = Meter.CreateCounter<long>(
         "ordo.client.connections",
         "{connection}",
         "Connections made to a member."
     );
-    private static readonly Counter<long> AbandonedIdCount = Meter.CreateCounter<long>(
+    private static readonly Counter<long> AbandonedIdCounter = Meter.CreateCounter<long>(
         "ordo.client.abandoned_ids",
         "{id}",
         "Ids that were given after their caller had cancelled."
     );
 
-    private static readonly Histogram<double> DurationHistogram = Meter.CreateHistogram<double>(
+    private static readonly Histogram<double> NextIdDurationHistogram = Meter.CreateHistogram<double>(
         "ordo.client.next.duration",
         "s",
         "How long callers waited for ids."
@@ -47,9 +47,9 @@ public static class OrdoClientTelemetry
 
     /// <summary>Whether anybody looks: otherwise calls are not measured at all.</summary>
     internal static bool IsEnabled =>
-        DurationHistogram.Enabled || IdCount.Enabled || FailureCount.Enabled || ActivitySource.HasListeners();
+        NextIdDurationHistogram.Enabled || IdCounter.Enabled || FailureCounter.Enabled || ActivitySource.HasListeners();
 
-    internal static async ValueTask<IdRange> MeasureAsync(
+    internal static async ValueTask<IdRange> MeasureNextIdCallAsync(
         string sequence,
         int count,
         Func<ValueTask<IdRange>> operation
@@ -62,19 +62,19 @@ public static class OrdoClientTelemetry
         try
         {
             var ids = await operation().ConfigureAwait(false);
-            IdCount.Add(ids.Count);
+            IdCounter.Add(ids.Count);
             activity?.SetTag("ordo.first", ids.First);
             return ids;
         }
         catch (Exception failure) when (failure is OrdoException or OperationCanceledException)
         {
-            FailureCount.Add(1, new KeyValuePair<string, object?>("outcome", GetOutcomeTag(failure)));
+            FailureCounter.Add(1, new KeyValuePair<string, object?>("outcome", GetOutcomeTag(failure)));
             activity?.SetStatus(ActivityStatusCode.Error, failure.Message);
             throw;
         }
         finally
         {
-            DurationHistogram.Record(Stopwatch.GetElapsedTime(startedAt).TotalSeconds);
+            NextIdDurationHistogram.Record(Stopwatch.GetElapsedTime(startedAt).TotalSeconds);
         }
     }
 
@@ -82,14 +82,14 @@ public static class OrdoClientTelemetry
     {
         if (requests > 0)
         {
-            AddToCounterIfEnabled(RetryCount, requests);
+            AddToCounterIfEnabled(RetryCounter, requests);
         }
     }
 
     internal static void RecordConnection(string member) =>
-        AddToCounterIfEnabled(ConnectionCount, 1, new KeyValuePair<string, object?>("member", member));
+        AddToCounterIfEnabled(ConnectionCounter, 1, new KeyValuePair<string, object?>("member", member));
 
-    internal static void RecordAbandonedIds(int ids) => AddToCounterIfEnabled(AbandonedIdCount, ids);
+    internal static void RecordAbandonedIds(int ids) => AddToCounterIfEnabled(AbandonedIdCounter, ids);
 
     private static void AddToCounterIfEnabled(
         Counter<long> counter,

@@ -55,7 +55,7 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
         };
         var reply = await client
             .SessionWriter.WriteAsync(
-                static (member, request, options) => member.Sequences.CreateAsync(request, options),
+                static (member, request, options) => member.SequencesClient.CreateAsync(request, options),
                 request,
                 static (request, session) => request.Session = session,
                 cancellationToken
@@ -78,7 +78,7 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
                 ? cached.Request
                 : CreateIssueRequest(date, count);
         return OrdoClientTelemetry.IsEnabled
-            ? OrdoClientTelemetry.MeasureAsync(Name, count, () =>
+            ? OrdoClientTelemetry.MeasureNextIdCallAsync(Name, count, () =>
                 RequestIdsAsync(issue, idempotencyKey, cancellationToken)
             )
             : RequestIdsAsync(issue, idempotencyKey, cancellationToken);
@@ -98,7 +98,7 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
         ArgumentNullException.ThrowIfNull(reason);
         await client
             .SessionWriter.WriteAsync(
-                static (member, request, options) => member.Registers.VoidAsync(request, options),
+                static (member, request, options) => member.RegistersClient.VoidAsync(request, options),
                 new VoidRequest
                 {
                     Name = Name,
@@ -128,7 +128,7 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
         };
         var reply = await client
             .SessionWriter.WriteAsync(
-                static (member, request, options) => member.Registers.CreateAsync(request, options),
+                static (member, request, options) => member.RegistersClient.CreateAsync(request, options),
                 request,
                 static (request, session) => request.Session = session,
                 cancellationToken
@@ -146,7 +146,7 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
         var request = new SetKeyRetentionRequest { Name = Name, KeyRetentionMs = (long)keyRetention.TotalMilliseconds };
         var reply = await client
             .SessionWriter.WriteAsync(
-                static (member, request, options) => member.Sequences.SetKeyRetentionAsync(request, options),
+                static (member, request, options) => member.SequencesClient.SetKeyRetentionAsync(request, options),
                 request,
                 static (request, session) => request.Session = session,
                 cancellationToken
@@ -161,8 +161,8 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
     )
     {
         var reply = await client
-            .Invoker.InvokeReadOrDefaultAsync(
-                static (member, request, options) => member.Sequences.GetAsync(request, options),
+            .UnaryInvoker.InvokeReadOrDefaultAsync(
+                static (member, request, options) => member.SequencesClient.GetAsync(request, options),
                 new GetRequest { Name = Name, Level = (Protocol.V1.ReadLevel)readLevel },
                 cancellationToken
             )
@@ -179,8 +179,8 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
         ArgumentNullException.ThrowIfNull(idempotencyKey);
         ClientLimits.CheckIdempotencyKey(idempotencyKey);
         var reply = await client
-            .Invoker.InvokeReadOrDefaultAsync(
-                static (member, request, options) => member.Sequences.GetKeyAsync(request, options),
+            .UnaryInvoker.InvokeReadOrDefaultAsync(
+                static (member, request, options) => member.SequencesClient.GetKeyAsync(request, options),
                 new GetKeyRequest
                 {
                     Name = Name,
@@ -199,7 +199,7 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
         {
             await client
                 .SessionWriter.WriteAsync(
-                    static (member, request, options) => member.Sequences.RemoveAsync(request, options),
+                    static (member, request, options) => member.SequencesClient.RemoveAsync(request, options),
                     new RemoveRequest { Name = Name },
                     static (request, session) => request.Session = session,
                     cancellationToken
@@ -233,7 +233,10 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
         int count,
         string? idempotencyKey,
         CancellationToken cancellationToken
-    ) => OrdoClientTelemetry.MeasureAsync(Name, count, () => RequestIdsAsync(count, idempotencyKey, cancellationToken));
+    ) =>
+        OrdoClientTelemetry.MeasureNextIdCallAsync(Name, count, () =>
+            RequestIdsAsync(count, idempotencyKey, cancellationToken)
+        );
 
     private sealed record CachedIssueRequest(DateOnly Date, int Count, Issue Request);
 }

@@ -25,13 +25,13 @@ public static class Hash64
             remaining = remaining[8..];
         }
 
-        hash = MultiplyAndFold(hash ^ ReadTail(bytes, remaining.Length), MixConstant1);
+        hash = MultiplyAndFold(hash ^ ReadTrailingBytes(bytes, remaining.Length), MixConstant1);
         return MultiplyAndFold(hash ^ (ulong)bytes.Length, MixConstant2);
     }
 
     /// <summary>Reads the last 0 to 7 bytes as a little-endian number.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static ulong ReadTail(ReadOnlySpan<byte> bytes, int count)
+    private static ulong ReadTrailingBytes(ReadOnlySpan<byte> bytes, int count)
     {
         if (count > 0 && bytes.Length >= 8)
         {

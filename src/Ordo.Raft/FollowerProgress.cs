@@ -22,7 +22,7 @@ internal enum ReplicationMode
 internal sealed class FollowerProgress(MemberId member)
 {
     private readonly Queue<LogIndex> _inflightLastIndexes = new();
-    private bool _wasActiveInPreviousCheck;
+    private bool _wasActiveInPreviousQuorumCheck;
 
     public MemberId Member { get; } = member;
 
@@ -41,12 +41,12 @@ internal sealed class FollowerProgress(MemberId member)
     public LogIndex ProbeLastIndex { get; set; }
 
     /// <summary>Heard from since the last quorum check.</summary>
-    public bool IsActive { get; set; }
+    public bool IsRecentlyActive { get; set; }
 
     /// <summary>
     /// Heard from since the check before the last one: a silence right after a check gives nothing up.
     /// </summary>
-    public bool IsResponsive => IsActive || _wasActiveInPreviousCheck;
+    public bool IsResponsive => IsRecentlyActive || _wasActiveInPreviousQuorumCheck;
 
     /// <summary>The newest read round it confirmed.</summary>
     public long AckedHeartbeatRound { get; set; }
@@ -95,8 +95,8 @@ internal sealed class FollowerProgress(MemberId member)
     {
         MatchIndex = default;
         AckedHeartbeatRound = 0;
-        IsActive = true;
-        _wasActiveInPreviousCheck = false;
+        IsRecentlyActive = true;
+        _wasActiveInPreviousQuorumCheck = false;
         SentCommitIndex = default;
         AwaitedCommitIndex = default;
         LastIndexSentBeforeHeartbeat = default;
@@ -114,8 +114,8 @@ internal sealed class FollowerProgress(MemberId member)
     /// <summary>A quorum check begins to listen anew.</summary>
     public void ResetActivity()
     {
-        _wasActiveInPreviousCheck = IsActive;
-        IsActive = false;
+        _wasActiveInPreviousQuorumCheck = IsRecentlyActive;
+        IsRecentlyActive = false;
     }
 
     /// <summary>A heartbeat leaves behind everything sent so far.</summary>

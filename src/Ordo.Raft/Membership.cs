@@ -42,8 +42,8 @@ public sealed class Membership
     /// <summary>The same for a reader that goes on behind it.</summary>
     public static Membership Read(ref ByteReader reader)
     {
-        var voters = ReadMembers(ref reader);
-        var learners = ReadMembers(ref reader);
+        var voters = ReadMemberIds(ref reader);
+        var learners = ReadMemberIds(ref reader);
         return reader.HasFailed
             ? throw new RaftInvariantException("An entry that changes the members cannot be read.")
             : new Membership(voters, learners);
@@ -68,7 +68,7 @@ public sealed class Membership
     public bool DiffersByAtMostOneVoter(Membership previous) =>
         Voters.Except(previous.Voters).Count() + previous.Voters.Except(Voters).Count() <= 1;
 
-    private static List<MemberId> ReadMembers(ref ByteReader reader)
+    private static List<MemberId> ReadMemberIds(ref ByteReader reader)
     {
         var members = new List<MemberId>();
         for (var remaining = reader.ReadByte(); remaining > 0 && !reader.HasFailed; remaining--)

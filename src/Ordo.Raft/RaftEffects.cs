@@ -15,13 +15,13 @@ public sealed class RaftEffects
     public PersistBatch? BatchToPersist { get; set; }
 
     /// <summary>Messages to send now. Everything they assert is flushed already.</summary>
-    public List<(MemberId To, ConsensusMessage Message)> Messages { get; } = [];
+    public List<(MemberId To, ConsensusMessage Message)> MessagesToSend { get; } = [];
 
     /// <summary>Committed entries, flushed here too, in order, each once.</summary>
     public List<RaftEntry> CommittedEntries { get; } = [];
 
     /// <summary>Barriers that hold once the entry at the given index is delivered.</summary>
-    public List<(long Ticket, LogIndex Index)> CompletedReadBarriers { get; } = [];
+    public List<(long BarrierId, LogIndex Index)> CompletedReadBarriers { get; } = [];
 
     /// <summary>Barriers that will never hold: the leader is gone. Asking again is harmless.</summary>
     public List<long> FailedReadBarriers { get; } = [];
@@ -43,7 +43,7 @@ public sealed class RaftEffects
     public void Clear()
     {
         BatchToPersist = null;
-        Messages.Clear();
+        MessagesToSend.Clear();
         CommittedEntries.Clear();
         CompletedReadBarriers.Clear();
         FailedReadBarriers.Clear();

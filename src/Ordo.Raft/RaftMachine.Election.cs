@@ -11,7 +11,7 @@ public sealed partial class RaftMachine
     private readonly HashSet<MemberId> _votesGranted = [];
     private Instant _electionDeadline;
     private Instant _lastLeaderContact = Instant.DistantPast;
-    private bool _isTransferCampaign;
+    private bool _isLeadershipTransferCampaign;
 
     // The connection of the leader _lost closed: until then the others campaign in turn.
     private MemberId _disconnectedLeader;
@@ -81,10 +81,10 @@ public sealed partial class RaftMachine
         ClearLeader();
         ResetElectionTimer();
         Role = RaftRole.Candidate;
-        _isTransferCampaign = isTransfer;
+        _isLeadershipTransferCampaign = isTransfer;
         _votesGranted.Clear();
         EnterTerm(Term.Next(), _options.Self);
-        SendToVoters(new VoteRequest(Term, _log.LastIndex, _log.LastTerm, _isTransferCampaign));
+        SendToVoters(new VoteRequest(Term, _log.LastIndex, _log.LastTerm, _isLeadershipTransferCampaign));
     }
 
     private void HandlePreVoteRequest(MemberId from, PreVoteRequest request)
@@ -174,7 +174,7 @@ public sealed partial class RaftMachine
     {
         Role = RaftRole.Leader;
         Leader = _options.Self;
-        _transferTarget = MemberId.None;
+        _leadershipTransferTarget = MemberId.None;
         _uncommittedBytes = 0;
         _nextHeartbeatAt = _now;
         _quorumCheckDeadline = _now + _options.ElectionTimeoutMin;
@@ -196,10 +196,10 @@ public sealed partial class RaftMachine
     {
         FailReads();
         CloseOutgoingSnapshot();
-        _transferTarget = MemberId.None;
+        _leadershipTransferTarget = MemberId.None;
         _lastIndexMatchingLeader = default;
         _leaderCommitIndex = default;
-        _acknowledgedIndex = default;
+        _lastIndexAckedToLeader = default;
     }
 
     private void TickLeader()
@@ -210,12 +210,12 @@ public sealed partial class RaftMachine
             return;
         }
 
-        if (!_transferTarget.IsNone && _now >= _transferDeadline)
+        if (!_leadershipTransferTarget.IsNone && _now >= _leadershipTransferDeadline)
         {
-            _transferTarget = MemberId.None;
+            _leadershipTransferTarget = MemberId.None;
         }
 
-        if (_transferTarget.IsNone && IsDiskStalled && AreFollowersAheadOfLeader())
+        if (_leadershipTransferTarget.IsNone && IsDiskStalled && AreFollowersAheadOfLeader())
         {
             TryTransferLeadership(MemberId.None, _now);
         }
@@ -228,7 +228,7 @@ public sealed partial class RaftMachine
 
     private bool CheckQuorumActive()
     {
-        var activeVoters = CountMatchingVoters(voter => voter.IsActive);
+        var activeVoters = CountVotersWhere(voter => voter.IsRecentlyActive);
         Array.ForEach(_peerProgress, progress => progress.ResetActivity());
 
         _quorumCheckDeadline = _now + _options.ElectionTimeoutMin;
@@ -258,7 +258,7 @@ public sealed partial class RaftMachine
         _messagesAwaitingFlush.Clear();
         _lastIndexMatchingLeader = default;
         _leaderCommitIndex = default;
-        _acknowledgedIndex = default;
+        _lastIndexAckedToLeader = default;
         _isAckDue = false;
         AbortIncomingSnapshot();
         SetHardState(term, vote);

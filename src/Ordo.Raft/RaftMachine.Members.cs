@@ -15,7 +15,7 @@ public sealed partial class RaftMachine
     private FollowerProgress[] _memberProgress = []; // Of all members, this one included, by their numbers.
     private FollowerProgress[] _peerProgress = [];
     private FollowerProgress[] _voterProgress = []; // By place among the voters.
-    private long[] _matchIndexes = [];
+    private long[] _matchIndexBuffer = [];
 
     /// <summary>Who takes part, by the last entry that says so, committed or not.</summary>
     public Membership Membership => _membershipHistory[^1].Members;
@@ -110,7 +110,7 @@ public sealed partial class RaftMachine
         _memberProgress = [.. Membership.AllMembers.Select(GetOrCreateProgress)];
         _peerProgress = Array.FindAll(_memberProgress, progress => progress.Member != _options.Self);
         _voterProgress = Array.FindAll(_memberProgress, progress => _voters.IndexOf(progress.Member) >= 0);
-        _matchIndexes = new long[_voters.Count];
+        _matchIndexBuffer = new long[_voters.Count];
     }
 
     private FollowerProgress GetOrCreateProgress(MemberId member)
@@ -144,7 +144,7 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>How many voters meet a condition; this one counts if it has a vote.</summary>
-    private int CountMatchingVoters(Predicate<FollowerProgress> predicate)
+    private int CountVotersWhere(Predicate<FollowerProgress> predicate)
     {
         var count = 0;
         foreach (var voter in _voterProgress)

@@ -10,16 +10,16 @@ public sealed partial class RaftMachine
     /// <summary>
     /// The most barriers of followers that wait at a leader; beyond it they are dropped and asked again.
     /// </summary>
-    private const int MaxWaitingReads = 65_536;
+    private const int MaxWaitingReadBarriers = 65_536;
 
     /// <summary>
     /// The most barriers that wait for a leader's answer; when it is reached, all of them are asked anew.
     /// </summary>
-    private const int MaxForwardedReads = 1024;
+    private const int MaxForwardedReadBarriers = 1024;
 
-    private readonly List<(MemberId From, long Ticket)> _waitingReads = [];
-    private readonly List<(MemberId From, long Ticket)> _readsInCurrentRound = [];
-    private readonly List<long> _forwardedReads = [];
+    private readonly List<(MemberId From, long BarrierId)> _waitingReadBarriers = [];
+    private readonly List<(MemberId From, long BarrierId)> _readBarriersInCurrentRound = [];
+    private readonly List<long> _forwardedReadBarrierIds = [];
     private LogIndex _readIndex;
     private long _readHeartbeatRound;
     private long _heartbeatRound;
@@ -28,46 +28,46 @@ public sealed partial class RaftMachine
     /// <remarks>The effects answer with the same ticket, unless the answer is lost: the caller asks again under a new
     /// one after a while. Tickets are never used again, not after a restart either: a late answer must not pass a newer
     /// barrier.</remarks>
-    public void RequestReadBarrier(long ticket)
+    public void RequestReadBarrier(long barrierId)
     {
         if (Role == RaftRole.Leader)
         {
-            _waitingReads.Add((_options.Self, ticket));
+            _waitingReadBarriers.Add((_options.Self, barrierId));
         }
         else if (Leader.IsNone)
         {
-            _effects.FailedReadBarriers.Add(ticket);
+            _effects.FailedReadBarriers.Add(barrierId);
         }
         else
         {
-            if (_forwardedReads.Count >= MaxForwardedReads)
+            if (_forwardedReadBarrierIds.Count >= MaxForwardedReadBarriers)
             {
                 FailForwardedReads();
             }
 
-            _forwardedReads.Add(ticket);
-            Send(Leader, new ReadIndexRequest(Term, ticket));
+            _forwardedReadBarrierIds.Add(barrierId);
+            Send(Leader, new ReadIndexRequest(Term, barrierId));
         }
     }
 
     private void ResetReads()
     {
         _heartbeatRound = 0;
-        _waitingReads.Clear();
-        _readsInCurrentRound.Clear();
+        _waitingReadBarriers.Clear();
+        _readBarriersInCurrentRound.Clear();
     }
 
     private void HandleReadIndexRequest(MemberId from, ReadIndexRequest request)
     {
-        if (Role == RaftRole.Leader && _waitingReads.Count < MaxWaitingReads)
+        if (Role == RaftRole.Leader && _waitingReadBarriers.Count < MaxWaitingReadBarriers)
         {
-            _waitingReads.Add((from, request.RequestId));
+            _waitingReadBarriers.Add((from, request.RequestId));
         }
     }
 
     private void HandleReadIndexReply(ReadIndexReply reply)
     {
-        if (!_forwardedReads.Remove(reply.RequestId))
+        if (!_forwardedReadBarrierIds.Remove(reply.RequestId))
         {
             return;
         }
@@ -84,20 +84,20 @@ public sealed partial class RaftMachine
     /// </remarks>
     private void ConfirmReads()
     {
-        if (_readsInCurrentRound.Count > 0 && IsReadRoundConfirmed())
+        if (_readBarriersInCurrentRound.Count > 0 && IsReadRoundConfirmed())
         {
             CompleteReadRound();
         }
 
-        if (_readsInCurrentRound.Count > 0 || _waitingReads.Count == 0 || CommitIndex < _termStartIndex)
+        if (_readBarriersInCurrentRound.Count > 0 || _waitingReadBarriers.Count == 0 || CommitIndex < _termStartIndex)
         {
             return;
         }
 
         _readHeartbeatRound = _heartbeatRound + 1;
         _readIndex = CommitIndex;
-        _readsInCurrentRound.AddRange(_waitingReads);
-        _waitingReads.Clear();
+        _readBarriersInCurrentRound.AddRange(_waitingReadBarriers);
+        _waitingReadBarriers.Clear();
         if (IsReadRoundConfirmed())
         {
             CompleteReadRound();
@@ -121,11 +121,11 @@ public sealed partial class RaftMachine
 
     private void CompleteReadRound()
     {
-        foreach (var (from, ticket) in _readsInCurrentRound)
+        foreach (var (from, barrierId) in _readBarriersInCurrentRound)
         {
             if (from == _options.Self)
             {
-                _effects.CompletedReadBarriers.Add((ticket, _readIndex));
+                _effects.CompletedReadBarriers.Add((barrierId, _readIndex));
                 continue;
             }
 
@@ -134,26 +134,26 @@ public sealed partial class RaftMachine
                 progress.AwaitedCommitIndex = LogIndex.Max(progress.AwaitedCommitIndex, _readIndex);
             }
 
-            Send(from, new ReadIndexReply(Term, ticket, _readIndex));
+            Send(from, new ReadIndexReply(Term, barrierId, _readIndex));
         }
 
-        _readsInCurrentRound.Clear();
+        _readBarriersInCurrentRound.Clear();
     }
 
     /// <summary>The leadership is over: own barriers fail, followers ask the next leader.</summary>
     private void FailReads()
     {
-        FailLocalReads(_waitingReads);
-        FailLocalReads(_readsInCurrentRound);
+        FailLocalReads(_waitingReadBarriers);
+        FailLocalReads(_readBarriersInCurrentRound);
     }
 
-    private void FailLocalReads(List<(MemberId From, long Ticket)> reads)
+    private void FailLocalReads(List<(MemberId From, long BarrierId)> reads)
     {
-        foreach (var (from, ticket) in reads)
+        foreach (var (from, barrierId) in reads)
         {
             if (from == _options.Self)
             {
-                _effects.FailedReadBarriers.Add(ticket);
+                _effects.FailedReadBarriers.Add(barrierId);
             }
         }
 
@@ -162,7 +162,7 @@ public sealed partial class RaftMachine
 
     private void FailForwardedReads()
     {
-        _effects.FailedReadBarriers.AddRange(_forwardedReads);
-        _forwardedReads.Clear();
+        _effects.FailedReadBarriers.AddRange(_forwardedReadBarrierIds);
+        _forwardedReadBarrierIds.Clear();
     }
 }

@@ -16,14 +16,16 @@ public sealed partial class RaftMachine
     // acknowledged.
     private LogIndex _lastIndexMatchingLeader;
     private LogIndex _leaderCommitIndex;
-    private LogIndex _acknowledgedIndex;
+    private LogIndex _lastIndexAckedToLeader;
     private bool _isAckDue;
 
     private Instant NextLeaderDeadline => Instant.Min(_nextHeartbeatAt, _quorumCheckDeadline);
 
     /// <summary>Whether <see cref="TryPropose"/> would take a command now.</summary>
     public bool CanAcceptProposals =>
-        Role == RaftRole.Leader && _transferTarget.IsNone && _uncommittedBytes <= _options.MaxUncommittedBytes;
+        Role == RaftRole.Leader
+        && _leadershipTransferTarget.IsNone
+        && _uncommittedBytes <= _options.MaxUncommittedBytes;
 
     /// <summary>
     /// Offers a command of a member. False when this one does not order or is too busy: it may be offered again.
@@ -79,14 +81,14 @@ public sealed partial class RaftMachine
     {
         for (var voterIndex = 0; voterIndex < _voterProgress.Length; voterIndex++)
         {
-            _matchIndexes[voterIndex] = (
+            _matchIndexBuffer[voterIndex] = (
                 _voterProgress[voterIndex].Member == _options.Self
                     ? _log.FlushedIndex
                     : _voterProgress[voterIndex].MatchIndex
             ).Value;
         }
 
-        var quorumIndex = new LogIndex(_voters.ComputeQuorumIndex(_matchIndexes));
+        var quorumIndex = new LogIndex(_voters.ComputeQuorumIndex(_matchIndexBuffer));
         if (quorumIndex <= CommitIndex || _log.TermAt(quorumIndex) != Term)
         {
             return;
@@ -259,13 +261,13 @@ public sealed partial class RaftMachine
         var flushed = LogIndex.Min(_lastIndexMatchingLeader, _log.FlushedIndex);
         if (
             Leader.IsNone
-            || (flushed <= _acknowledgedIndex && !(_isAckDue && _lastIndexMatchingLeader <= _log.FlushedIndex))
+            || (flushed <= _lastIndexAckedToLeader && !(_isAckDue && _lastIndexMatchingLeader <= _log.FlushedIndex))
         )
         {
             return;
         }
 
-        _acknowledgedIndex = flushed;
+        _lastIndexAckedToLeader = flushed;
         _isAckDue = false;
         Send(Leader, new AppendAccepted(Term, flushed));
     }
@@ -295,7 +297,7 @@ public sealed partial class RaftMachine
             );
         }
 
-        follower.IsActive = true;
+        follower.IsRecentlyActive = true;
         var advanced = follower.TryAdvanceMatchIndex(matchIndex);
         var logsMatch = follower.Mode switch
         {
@@ -316,7 +318,7 @@ public sealed partial class RaftMachine
             return;
         }
 
-        progress.IsActive = true;
+        progress.IsRecentlyActive = true;
         if (_options.AllowFollowerLogLoss && reply.RejectedIndex <= progress.MatchIndex)
         {
             progress.ResetMatchIndex();

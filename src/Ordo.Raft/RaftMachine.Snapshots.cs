@@ -14,7 +14,7 @@ public sealed partial class RaftMachine
     // Follower: the snapshot that is coming in. Its bytes are with the driver.
     private LogIndex _incomingSnapshotIndex;
     private Term _incomingSnapshotTerm;
-    private long _incomingSnapshotBytes;
+    private long _incomingSnapshotTotalBytes;
     private long _snapshotReceivedOffset;
     private long _snapshotWrittenOffset;
     private Instant _snapshotRetryAt = Instant.DistantPast;
@@ -219,7 +219,7 @@ public sealed partial class RaftMachine
             return;
         }
 
-        progress.IsActive = true;
+        progress.IsRecentlyActive = true;
         if (
             progress.Mode == ReplicationMode.Snapshot
             && _outgoingSnapshot is { } snapshot
@@ -265,10 +265,10 @@ public sealed partial class RaftMachine
         if (
             chunk.LastIncludedIndex != _incomingSnapshotIndex
             || chunk.LastIncludedTerm != _incomingSnapshotTerm
-            || chunk.TotalBytes != _incomingSnapshotBytes
+            || chunk.TotalBytes != _incomingSnapshotTotalBytes
         )
         {
-            (_incomingSnapshotIndex, _incomingSnapshotTerm, _incomingSnapshotBytes) = (
+            (_incomingSnapshotIndex, _incomingSnapshotTerm, _incomingSnapshotTotalBytes) = (
                 chunk.LastIncludedIndex,
                 chunk.LastIncludedTerm,
                 chunk.TotalBytes

@@ -5,8 +5,8 @@ namespace Ordo.Raft;
 // Leadership transfer: thesis §3.10.
 public sealed partial class RaftMachine
 {
-    private MemberId _transferTarget;
-    private Instant _transferDeadline;
+    private MemberId _leadershipTransferTarget;
+    private Instant _leadershipTransferDeadline;
     private bool _isTimeoutNowSent;
 
     /// <summary>
@@ -24,9 +24,9 @@ public sealed partial class RaftMachine
             return false;
         }
 
-        _transferTarget = target;
+        _leadershipTransferTarget = target;
         _isTimeoutNowSent = false;
-        _transferDeadline = now + _options.ElectionTimeoutMin;
+        _leadershipTransferDeadline = now + _options.ElectionTimeoutMin;
         return true;
     }
 
@@ -57,13 +57,17 @@ public sealed partial class RaftMachine
 
     private void ContinueLeadershipTransfer()
     {
-        if (_transferTarget.IsNone || _isTimeoutNowSent || FindProgress(_transferTarget)?.MatchIndex != _log.LastIndex)
+        if (
+            _leadershipTransferTarget.IsNone
+            || _isTimeoutNowSent
+            || FindProgress(_leadershipTransferTarget)?.MatchIndex != _log.LastIndex
+        )
         {
             return;
         }
 
         _isTimeoutNowSent = true;
-        Send(_transferTarget, new TimeoutNow(Term));
+        Send(_leadershipTransferTarget, new TimeoutNow(Term));
     }
 
     private void HandleTimeoutNow(MemberId from)

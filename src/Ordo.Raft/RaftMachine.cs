@@ -43,7 +43,7 @@ public sealed record RaftRecoveredState(
 /// <remarks>
 /// <para>It is driven by calls, never waits, and <see cref="CollectEffects"/> gives what it wants done after a turn. Duties of
 /// the driver: (1) persist what <see cref="RaftEffects.BatchToPersist"/> holds and call <see cref="OnPersisted"/> once it is
-/// flushed, one batch at a time; (2) send <see cref="RaftEffects.Messages"/> at once: the machine holds back by itself
+/// flushed, one batch at a time; (2) send <see cref="RaftEffects.MessagesToSend"/> at once: the machine holds back by itself
 /// what asserts something not yet flushed; (3) hand <see cref="RaftEffects.CommittedEntries"/> to the state machine in order.
 /// A broken invariant throws <see cref="RaftInvariantException"/>, upon which the member stops.</para>
 /// <para>"Paper" is Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", extended version,
@@ -237,7 +237,7 @@ public sealed partial class RaftMachine
         _flushedHardStateVersion = _flushingHardStateVersion;
         if (_flushedHardStateVersion == _hardStateVersion)
         {
-            _effects.Messages.AddRange(_messagesAwaitingFlush);
+            _effects.MessagesToSend.AddRange(_messagesAwaitingFlush);
             _messagesAwaitingFlush.Clear();
             CountOwnVote();
         }
@@ -373,7 +373,7 @@ public sealed partial class RaftMachine
     {
         if (_flushedHardStateVersion == _hardStateVersion)
         {
-            _effects.Messages.Add((to, message));
+            _effects.MessagesToSend.Add((to, message));
         }
         else
         {
@@ -393,7 +393,7 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>Makes the next batch to persist carry the commit index, even if nothing else has changed.</summary>
-    public void PersistCommitIndex() => _shouldPersistCommitIndex = true;
+    public void RequestCommitIndexPersist() => _shouldPersistCommitIndex = true;
 
     private void SetHardState(Term term, MemberId vote)
     {

@@ -8,17 +8,17 @@ namespace Ordo.Raft;
 /// <summary>Who votes, and what a majority of them is.</summary>
 public sealed class VoterSet
 {
-    private readonly MemberId[] _members;
+    private readonly MemberId[] _voterIds;
     private readonly long[] _sortBuffer;
 
     public VoterSet(IEnumerable<MemberId> members)
     {
-        _members = [.. members.OrderBy(m => m.Value)];
-        _sortBuffer = new long[_members.Length];
+        _voterIds = [.. members.OrderBy(m => m.Value)];
+        _sortBuffer = new long[_voterIds.Length];
         if (
-            _members.Length == 0
-            || _members.DistinctBy(m => m.Value).Count() != _members.Length
-            || _members.Any(m => m.Value is < 1 or > MemberId.MaxValue)
+            _voterIds.Length == 0
+            || _voterIds.DistinctBy(m => m.Value).Count() != _voterIds.Length
+            || _voterIds.Any(m => m.Value is < 1 or > MemberId.MaxValue)
         )
         {
             throw new ArgumentException(
@@ -28,16 +28,16 @@ public sealed class VoterSet
         }
     }
 
-    public int Count => _members.Length;
+    public int Count => _voterIds.Length;
 
     /// <summary>The smallest number that is more than half.</summary>
-    public int QuorumSize => (_members.Length / 2) + 1;
+    public int QuorumSize => (_voterIds.Length / 2) + 1;
 
     /// <summary>The voter at a place, ascending by number.</summary>
-    public MemberId this[int index] => _members[index];
+    public MemberId this[int index] => _voterIds[index];
 
     /// <summary>The place of a voter, or −1.</summary>
-    public int IndexOf(MemberId member) => Array.IndexOf(_members, member);
+    public int IndexOf(MemberId member) => Array.IndexOf(_voterIds, member);
 
     /// <summary>How many steps behind one voter another one stands, going round: 1 for the next one.</summary>
     public int GetRingDistance(MemberId from, MemberId to) => (IndexOf(to) - IndexOf(from) + Count) % Count;
@@ -47,6 +47,6 @@ public sealed class VoterSet
     {
         values.CopyTo(_sortBuffer);
         Array.Sort(_sortBuffer);
-        return _sortBuffer[_members.Length - QuorumSize];
+        return _sortBuffer[_voterIds.Length - QuorumSize];
     }
 }

@@ -8,7 +8,7 @@ namespace Ordo.Replication;
 public sealed record DirectoryIdentity(MemberId Member, Guid DirectoryId, ClusterConfiguration? Configuration)
 {
     /// <summary>Whether the member has started over it: from then on there must be a log.</summary>
-    public bool HasStarted { get; init; }
+    public bool HasEverStarted { get; init; }
 
     /// <summary>The member's newest starts over it, the oldest first, each with the first record it wrote.</summary>
     public IReadOnlyList<IncarnationRecord> Incarnations { get; init; } = [];
@@ -17,7 +17,7 @@ public sealed record DirectoryIdentity(MemberId Member, Guid DirectoryId, Cluste
     public bool IsRolledBack { get; init; }
 
     /// <summary>How and when the cluster was created.</summary>
-    public ClusterOrigin Origin { get; init; }
+    public ClusterOrigin ClusterOrigin { get; init; }
 
     /// <summary>
     /// The ID of an existing cluster that this directory has found and does not belong to, or an empty ID. A directory
@@ -56,7 +56,7 @@ public sealed record Handshake(
 )
 {
     /// <summary>How and when the sender's cluster was created.</summary>
-    public ClusterOrigin Origin { get; init; }
+    public ClusterOrigin ClusterOrigin { get; init; }
 
     /// <summary>The sender's <see cref="DirectoryIdentity.DiscoveredClusterId"/>.</summary>
     public Guid DiscoveredClusterId { get; init; }
@@ -67,7 +67,7 @@ public sealed record Handshake(
     /// <summary>Whether the sender knows a leader of its cluster.</summary>
     public bool HasLeader { get; init; }
 
-    /// <summary>The sender's <see cref="LocalStatus.IsLogEmpty"/>.</summary>
+    /// <summary>The sender's <see cref="LocalHandshakeContext.IsLogEmpty"/>.</summary>
     public bool IsLogEmpty { get; init; }
 
     /// <summary>A hash of the cluster name in the sender's configuration, or an empty ID if there is none.</summary>
@@ -143,7 +143,7 @@ public sealed class BootstrapMachine
     /// </summary>
     private const int MaxStoredIncarnations = 1000;
 
-    private readonly IReadOnlyList<MemberId> _members;
+    private readonly IReadOnlyList<MemberId> _configuredMemberIds;
     private readonly bool _isSecure;
     private readonly BootstrapPolicy _policy;
     private readonly Guid _clusterNameHash;
@@ -167,7 +167,7 @@ public sealed class BootstrapMachine
         bool waitForDiscovery = false
     )
     {
-        _members = members;
+        _configuredMemberIds = members;
         _isSecure = isSecure;
         _policy = new BootstrapPolicy(members, identity, newClusterId, name, isSecure);
         _clusterNameHash = name.Length > 0 ? CreateNameBasedId(name) : Guid.Empty;
@@ -209,7 +209,7 @@ public sealed class BootstrapMachine
     public bool IsWaitingForLeader => _policy.IsWaitingForLeader;
 
     /// <summary>The status of the member. The caller updates it before a handshake and before a start.</summary>
-    public LocalStatus LocalStatus { get; set; }
+    public LocalHandshakeContext HandshakeContext { get; set; }
 
     /// <summary>The newest record that this start has flushed; 0 until <see cref="OnStorageOpened"/>.</summary>
     public ulong FlushedRecordNumber { get; set; }
@@ -231,11 +231,11 @@ public sealed class BootstrapMachine
             IsCorrupt: State == BootstrapState.Corrupt
         )
         {
-            Origin = Identity.Origin,
+            ClusterOrigin = Identity.ClusterOrigin,
             DiscoveredClusterId = DiscoveredClusterId,
             IsDiscoveringCluster = IsDiscoveringCluster,
-            HasLeader = LocalStatus.HasLeader,
-            IsLogEmpty = LocalStatus.IsLogEmpty,
+            HasLeader = HandshakeContext.HasLeader,
+            IsLogEmpty = HandshakeContext.IsLogEmpty,
             ClusterNameHash = _clusterNameHash,
             MayBootstrap = State == BootstrapState.Bootstrapping,
         };
@@ -259,15 +259,15 @@ public sealed class BootstrapMachine
     public DirectoryIdentity CreateIdentityForStart(IncarnationRecord incarnation) =>
         Identity with
         {
-            HasStarted = true,
+            HasEverStarted = true,
             Incarnations = [.. Identity.Incarnations.TakeLast(MaxStoredIncarnations - 1), incarnation],
-            Origin =
-                Identity.Origin.CreatedAtUnixMs == 0
-                    ? Identity.Origin with
+            ClusterOrigin =
+                Identity.ClusterOrigin.CreatedAtUnixMs == 0
+                    ? Identity.ClusterOrigin with
                     {
-                        CreatedAtUnixMs = LocalStatus.UnixMs,
+                        CreatedAtUnixMs = HandshakeContext.UnixMs,
                     }
-                    : Identity.Origin,
+                    : Identity.ClusterOrigin,
         };
 
     /// <summary>The new start is durable: from now on peers are greeted.</summary>
@@ -294,7 +294,7 @@ public sealed class BootstrapMachine
 
     /// <summary>For a cluster that is formed at once, as <c>ordo up</c> does for its own members.</summary>
     /// <param name="voterCount">How many of them vote, the first ones; null for all.</param>
-    public static IReadOnlyList<DirectoryIdentity> CreateClusterIdentities(
+    public static IReadOnlyList<DirectoryIdentity> CreateDirectoryIdentities(
         Guid clusterId,
         IReadOnlyList<MemberId> members,
         Func<Guid> newDirectoryId,
@@ -310,7 +310,7 @@ public sealed class BootstrapMachine
                 ClusterConfiguration.CreateInitial(clusterId, directoryIds, voterCount)
             )
             {
-                Origin = ClusterOrigin.Bootstrapped,
+                ClusterOrigin = ClusterOrigin.Bootstrapped,
             }),
         ];
     }
@@ -322,7 +322,7 @@ public sealed class BootstrapMachine
     /// An emptied directory gets its mark again; it is known as an older copy by those who remember its starts.
     /// <see cref="BootstrapPolicy"/> replaces half of the cluster ID, so that every bootstrap has its own.
     /// </remarks>
-    public static DirectoryIdentity CreateNamedClusterIdentity(
+    public static DirectoryIdentity CreateNamedClusterDirectoryIdentity(
         string name,
         IReadOnlyList<MemberId> members,
         MemberId self,
@@ -342,7 +342,7 @@ public sealed class BootstrapMachine
             }
         )
         {
-            Origin = ClusterOrigin.Bootstrapped,
+            ClusterOrigin = ClusterOrigin.Bootstrapped,
         };
     }
 
@@ -353,7 +353,7 @@ public sealed class BootstrapMachine
 
     /// <summary>A new directory under that leader, from which all members learn.</summary>
     /// <param name="members">All of them, and the leader.</param>
-    public static DirectoryIdentity CreateExternalBackendIdentity(
+    public static DirectoryIdentity CreateExternalBackendDirectoryIdentity(
         string name,
         IReadOnlyList<MemberId> members,
         DirectoryIdentity identity
@@ -398,7 +398,11 @@ public sealed class BootstrapMachine
         if (
             handshake.To.Value != Identity.Member.Value
             || handshake.From.Value == Identity.Member.Value
-            || (Identity.Configuration is null && handshake.Configuration is null && !_members.Contains(handshake.From))
+            || (
+                Identity.Configuration is null
+                && handshake.Configuration is null
+                && !_configuredMemberIds.Contains(handshake.From)
+            )
         )
         {
             return new HandshakeRejection(
@@ -568,7 +572,7 @@ public sealed class BootstrapMachine
 
         if (peerConfiguration.ClusterId != localConfiguration.ClusterId)
         {
-            if (_duplicateDetector.IsDuplicate(Identity, LocalStatus, handshake))
+            if (_duplicateDetector.IsDuplicate(Identity, HandshakeContext, handshake))
             {
                 OnClusterDiscovered(peerConfiguration.ClusterId, BootstrapState.DuplicateCluster);
             }
@@ -599,7 +603,7 @@ public sealed class BootstrapMachine
             && configuration.FindByDirectoryId(Identity.DirectoryId) is not null
         )
         {
-            if (ValidateMemberList(configuration, _members) is { } error)
+            if (ValidateMemberList(configuration, _configuredMemberIds) is { } error)
             {
                 return error;
             }
@@ -608,7 +612,7 @@ public sealed class BootstrapMachine
                 Identity with
                 {
                     Configuration = configuration,
-                    Origin = handshake.Origin,
+                    ClusterOrigin = handshake.ClusterOrigin,
                     DiscoveredClusterId = handshake.DiscoveredClusterId,
                 }
             );
@@ -654,7 +658,7 @@ public sealed class BootstrapMachine
         }
 
         if (
-            configuration.HasClusterName
+            configuration.IsNamedCluster
             && handshake.Configuration is null
             && handshake.DiscoveredClusterId == Guid.Empty
         )

@@ -20,16 +20,16 @@ internal sealed class BootstrapPolicy
     /// <summary>How many leading bytes of a named cluster's ID are the same for every bootstrap.</summary>
     private const int ClusterIdPrefixBytes = 8;
 
-    private readonly IReadOnlyList<MemberId> _members;
+    private readonly IReadOnlyList<MemberId> _configuredMemberIds;
     private readonly DirectoryIdentity _emptyDirectoryIdentity;
     private readonly Guid _newClusterId;
     private readonly bool _isSecure;
-    private readonly Dictionary<MemberId, Handshake> _readyPeers = [];
+    private readonly Dictionary<MemberId, Handshake> _readyPeerHandshakes = [];
     private readonly HashSet<MemberId> _unreachablePeers = [];
 
     /// <summary>The peers to which this member has sent a handshake since its last dial to them failed.</summary>
     private readonly HashSet<MemberId> _contactedPeers = [];
-    private readonly DirectoryIdentity? _namedClusterIdentity;
+    private readonly DirectoryIdentity? _namedClusterDirectoryIdentity;
 
     /// <param name="members">The configured members, including this one.</param>
     /// <param name="emptyIdentity">The identity of the empty data directory.</param>
@@ -44,7 +44,7 @@ internal sealed class BootstrapPolicy
         bool isSecure
     )
     {
-        (_members, _emptyDirectoryIdentity, _newClusterId, _isSecure) = (
+        (_configuredMemberIds, _emptyDirectoryIdentity, _newClusterId, _isSecure) = (
             members,
             emptyIdentity,
             newClusterId,
@@ -54,7 +54,7 @@ internal sealed class BootstrapPolicy
         // A single member has no peers to wait for. A random ID distinguishes its cluster from every earlier one.
         if (name.Length > 0 && members.Count > 1)
         {
-            var namedIdentity = BootstrapMachine.CreateNamedClusterIdentity(
+            var namedIdentity = BootstrapMachine.CreateNamedClusterDirectoryIdentity(
                 name,
                 members,
                 emptyIdentity.Member,
@@ -65,7 +65,7 @@ internal sealed class BootstrapPolicy
                 .. GetClusterIdPrefix(namedIdentity.Configuration!.ClusterId),
                 .. newClusterId.ToByteArray(bigEndian: true)[ClusterIdPrefixBytes..],
             ];
-            _namedClusterIdentity = namedIdentity with
+            _namedClusterDirectoryIdentity = namedIdentity with
             {
                 Configuration = namedIdentity.Configuration with { ClusterId = new Guid(id, bigEndian: true) },
             };
@@ -74,7 +74,9 @@ internal sealed class BootstrapPolicy
 
     /// <summary>The configured members that are not known to be ready.</summary>
     public IEnumerable<MemberId> UnreadyMembers =>
-        _members.Where(member => member != _emptyDirectoryIdentity.Member && !_readyPeers.ContainsKey(member));
+        _configuredMemberIds.Where(member =>
+            member != _emptyDirectoryIdentity.Member && !_readyPeerHandshakes.ContainsKey(member)
+        );
 
     /// <summary>Whether this member's named cluster has been in use, but no peer knows a leader now.</summary>
     /// <remarks>
@@ -83,8 +85,8 @@ internal sealed class BootstrapPolicy
     /// commands. A leader that was elected without this member has all of them.
     /// </remarks>
     public bool IsWaitingForLeader =>
-        _readyPeers.Values.Any(peer => peer is { Configuration: not null, IsLogEmpty: false })
-        && !_readyPeers.Values.Any(peer => peer.HasLeader);
+        _readyPeerHandshakes.Values.Any(peer => peer is { Configuration: not null, IsLogEmpty: false })
+        && !_readyPeerHandshakes.Values.Any(peer => peer.HasLeader);
 
     /// <summary>Whether the sender of a handshake belongs to an existing cluster that rules out a bootstrap.</summary>
     /// <remarks>
@@ -102,9 +104,9 @@ internal sealed class BootstrapPolicy
         }
 
         if (
-            _namedClusterIdentity is null
+            _namedClusterDirectoryIdentity is null
             || !GetClusterIdPrefix(configuration.ClusterId)
-                .SequenceEqual(GetClusterIdPrefix(_namedClusterIdentity.Configuration!.ClusterId))
+                .SequenceEqual(GetClusterIdPrefix(_namedClusterDirectoryIdentity.Configuration!.ClusterId))
         )
         {
             return true;
@@ -113,7 +115,8 @@ internal sealed class BootstrapPolicy
         var remembersThisMember =
             handshake.To.Value == _emptyDirectoryIdentity.Member.Value
             && handshake.LastSeenIncarnation is { Incarnation: > 0 };
-        return remembersThisMember || configuration.FindByDirectoryId(_namedClusterIdentity.DirectoryId) is null;
+        return remembersThisMember
+            || configuration.FindByDirectoryId(_namedClusterDirectoryIdentity.DirectoryId) is null;
     }
 
     /// <summary>Records that this member sends a handshake, as a request or as a response.</summary>
@@ -123,7 +126,7 @@ internal sealed class BootstrapPolicy
     /// </remarks>
     public void OnSendingHandshake(MemberId peer)
     {
-        if (_members.Contains(peer.WithoutGeneration))
+        if (_configuredMemberIds.Contains(peer.WithoutGeneration))
         {
             _unreachablePeers.Remove(peer.WithoutGeneration);
             _contactedPeers.Add(peer.WithoutGeneration);
@@ -135,7 +138,7 @@ internal sealed class BootstrapPolicy
     {
         var peer = handshake.From.WithoutGeneration;
         _unreachablePeers.Remove(peer);
-        _readyPeers.Remove(peer);
+        _readyPeerHandshakes.Remove(peer);
 
         // A peer that has not read its log yet cannot say whether it remembers this member.
         var isUndecided = handshake.Configuration is null
@@ -146,7 +149,7 @@ internal sealed class BootstrapPolicy
             return;
         }
 
-        _readyPeers[peer] = handshake;
+        _readyPeerHandshakes[peer] = handshake;
     }
 
     /// <summary>Records a connection attempt that ended without a handshake.</summary>
@@ -157,7 +160,7 @@ internal sealed class BootstrapPolicy
         if (isReachable)
         {
             _unreachablePeers.Remove(peer);
-            _readyPeers.Remove(peer);
+            _readyPeerHandshakes.Remove(peer);
             return;
         }
 
@@ -169,9 +172,9 @@ internal sealed class BootstrapPolicy
         }
 
         _unreachablePeers.Add(peer);
-        if (_namedClusterIdentity is not null)
+        if (_namedClusterDirectoryIdentity is not null)
         {
-            _readyPeers.Remove(peer); // No member waits for it to create the cluster.
+            _readyPeerHandshakes.Remove(peer); // No member waits for it to create the cluster.
         }
     }
 
@@ -179,26 +182,26 @@ internal sealed class BootstrapPolicy
     /// <param name="isDiscovering">Whether this member's own discovery period is still running.</param>
     public DirectoryIdentity? TryCompleteBootstrap(bool isDiscovering)
     {
-        if (_namedClusterIdentity is not null)
+        if (_namedClusterDirectoryIdentity is not null)
         {
-            return TryBootstrapNamedCluster(_namedClusterIdentity, isDiscovering);
+            return TryBootstrapNamedCluster(_namedClusterDirectoryIdentity, isDiscovering);
         }
 
         if (
             isDiscovering
             || UnreadyMembers.Any()
-            || _emptyDirectoryIdentity.Member.Value != _members.Min(member => member.Value)
+            || _emptyDirectoryIdentity.Member.Value != _configuredMemberIds.Min(member => member.Value)
         )
         {
             return null;
         }
 
-        var directoryIds = _members.ToDictionary(
+        var directoryIds = _configuredMemberIds.ToDictionary(
             member => member,
             member =>
                 member == _emptyDirectoryIdentity.Member
                     ? _emptyDirectoryIdentity.DirectoryId
-                    : _readyPeers[member].DirectoryId
+                    : _readyPeerHandshakes[member].DirectoryId
         );
         return _emptyDirectoryIdentity with
         {
@@ -206,7 +209,7 @@ internal sealed class BootstrapPolicy
             {
                 IsSecure = _isSecure,
             },
-            Origin = ClusterOrigin.Bootstrapped,
+            ClusterOrigin = ClusterOrigin.Bootstrapped,
         };
     }
 
@@ -215,13 +218,13 @@ internal sealed class BootstrapPolicy
 
     private DirectoryIdentity? TryBootstrapNamedCluster(DirectoryIdentity namedIdentity, bool isDiscovering)
     {
-        var existing = _readyPeers
+        var existing = _readyPeerHandshakes
             .Values.Where(peer => peer.Configuration is not null)
             .OrderByDescending(peer => peer.HasLeader)
-            .ThenBy(peer => peer.Origin.CreatedAtUnixMs)
+            .ThenBy(peer => peer.ClusterOrigin.CreatedAtUnixMs)
             .ThenByDescending(peer => peer.Configuration!.Version)
             .FirstOrDefault();
-        var hasQuorum = 2 * UnreadyMembers.Count() < _members.Count;
+        var hasQuorum = 2 * UnreadyMembers.Count() < _configuredMemberIds.Count;
         var mayStart = !isDiscovering && hasQuorum && UnreadyMembers.All(_unreachablePeers.Contains);
         if (existing is not null)
         {
@@ -230,12 +233,12 @@ internal sealed class BootstrapPolicy
                 ? namedIdentity with
                 {
                     Configuration = existing.Configuration,
-                    Origin = existing.Origin,
+                    ClusterOrigin = existing.ClusterOrigin,
                 }
                 : null;
         }
 
-        var isLowest = !_readyPeers.Values.Any(peer =>
+        var isLowest = !_readyPeerHandshakes.Values.Any(peer =>
             peer.MayBootstrap && peer.From.Value < _emptyDirectoryIdentity.Member.Value
         );
         return mayStart && isLowest ? namedIdentity : null;

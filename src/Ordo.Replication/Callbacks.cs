@@ -34,7 +34,7 @@ public interface ICommandCallback
 public interface IReadCallback
 {
     /// <summary>Reads the state. It must be quick, change nothing and keep no reference to the state.</summary>
-    void ReadState(OrdoState state);
+    void OnReadReady(OrdoState state);
 
     void OnFailed(in Failure failure);
 }

@@ -27,7 +27,7 @@ internal sealed class ClusterClock
     private Instant _leaderSince = Instant.DistantFuture;
     private bool _wasConfirmedByLeader;
     private bool _isSynchronizedWithLeader;
-    private bool _hasNewReport;
+    private bool _hasNewTimeReport;
 
     /// <summary>Starts with what the member noted in its last life; the default when it noted nothing.</summary>
     public ClusterClock(MemberId self, ClusterTimeCheckpoint checkpoint, StepTime start, bool isNamedCluster = false)
@@ -62,7 +62,7 @@ internal sealed class ClusterClock
     /// </summary>
     public void HandleReport(MemberId from, ClusterTimeReport report, bool isFromLeader, StepTime time)
     {
-        _hasNewReport = true;
+        _hasNewTimeReport = true;
         if (report.IsConfirmedByLeader || !_isSynchronizedWithLeader)
         {
             _timeReportsByMember[from] = report;
@@ -79,12 +79,12 @@ internal sealed class ClusterClock
     /// </summary>
     public void UpdateQuorumTime(long appliedTimeMs, VoterSet voters, StepTime time)
     {
-        if (_isSynchronizedWithLeader && !_hasNewReport && voters.Count > 1)
+        if (_isSynchronizedWithLeader && !_hasNewTimeReport && voters.Count > 1)
         {
             return; // How far a majority is depends on what others say.
         }
 
-        _hasNewReport = false;
+        _hasNewTimeReport = false;
         _leaderSince = Instant.Min(_leaderSince, time.Now);
         _timeReportsByMember[_self] = CreateLocalReport(time);
         var reports = new ClusterTimeReport[voters.Count];

@@ -38,7 +38,7 @@ public sealed record ClusterConfiguration(
     internal const int NameBasedUuidVersion = 8; // The version of such an id (RFC 9562, §5.8).
 
     /// <summary>Whether a name stands for the cluster, so that members may come which nobody has seen before.</summary>
-    public bool HasClusterName => ClusterId.Version == NameBasedUuidVersion;
+    public bool IsNamedCluster => ClusterId.Version == NameBasedUuidVersion;
 
     /// <summary>Who takes part in ordering.</summary>
     public Membership Membership =>

@@ -39,7 +39,7 @@ public static class ClusterRestore
                 IsSecure = isSecure,
             }
             : BootstrapMachine
-                .CreateExternalBackendIdentity(
+                .CreateExternalBackendDirectoryIdentity(
                     externalClusterName,
                     [
                         firstMember,
@@ -58,7 +58,7 @@ public static class ClusterRestore
         state.ResetForRestore(members.WrittenSpan, now.ToUnixTimeMilliseconds());
         foreach (var release in releases)
         {
-            var status = state.ReleaseFence(release);
+            var status = state.ReleaseRestoreFence(release);
             if (status != CommandStatus.Ok)
             {
                 throw new MemberInvariantException(FormatFenceReleaseError(release, status));
@@ -85,10 +85,10 @@ public static class ClusterRestore
             var error = ApplyCommand(state, change, now) switch
             {
                 CommandStatus.Ok => null,
-                CommandStatus.NotFound => $"The backup has no user '{change.Name}'. Check the name.",
+                CommandStatus.NotFound => $"The backup has no user '{change.UserName}'. Check the name.",
                 CommandStatus.NoAdminRemaining =>
-                    $"No admin would be left without the user '{change.Name}'. Use --drop-all-users, which creates a new admin.",
-                var status => $"The user '{change.Name}' cannot be changed ({status}).",
+                    $"No admin would be left without the user '{change.UserName}'. Use --drop-all-users, which creates a new admin.",
+                var status => $"The user '{change.UserName}' cannot be changed ({status}).",
             };
             if (error is not null)
             {
@@ -138,8 +138,8 @@ public static class ClusterRestore
         var entry = configuration.FindMember(firstMember)!;
         return new DirectoryIdentity(entry.Id, entry.DirectoryId, configuration)
         {
-            HasStarted = true,
-            Origin = new ClusterOrigin(state.TimeMs, IsBootstrapped: false, predecessorId),
+            HasEverStarted = true,
+            ClusterOrigin = new ClusterOrigin(state.ClusterTimeMs, WasCreatedByBootstrap: false, predecessorId),
         };
     }
 
@@ -147,9 +147,16 @@ public static class ClusterRestore
     private static CommandStatus ApplyCommand(OrdoState state, Command command, DateTimeOffset now)
     {
         var member = new MemberId(1);
-        var origin = new Origin(member, state.GetLastAppliedCommand(member).Incarnation + 1, CommandNumber: 1);
+        var origin = new Origin(member, state.GetLastAppliedCommandId(member).Incarnation + 1, CommandNumber: 1);
         var writer = new ByteWriter();
-        CommandCodec.Encode(writer, origin, state.TimeMs, session: null, command, now.ToUnixTimeMilliseconds());
+        CommandCodec.Encode(
+            writer,
+            origin,
+            state.ClusterTimeMs,
+            sessionRequestId: null,
+            command,
+            now.ToUnixTimeMilliseconds()
+        );
         return state.Apply(writer.WrittenSpan).Result.Status;
     }
 

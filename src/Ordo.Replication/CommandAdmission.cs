@@ -15,7 +15,7 @@ internal sealed class CommandAdmission
     private const string MalformedCommandMessage =
         "The leader cannot read this member's commands. See that all members run the same version, and restart this one.";
 
-    private readonly (ulong Incarnation, ulong Number)[] _lastAdmittedByMember = new (ulong, ulong)[
+    private readonly (ulong Incarnation, ulong Number)[] _lastAdmittedCommandByMember = new (ulong, ulong)[
         MemberId.MaxValue + 1
     ];
     private Term _admittingTerm;
@@ -26,10 +26,10 @@ internal sealed class CommandAdmission
     public void StartAdmitting(Term term, OrdoState state)
     {
         _admittingTerm = term;
-        _lastClusterTimeMs = state.TimeMs;
+        _lastClusterTimeMs = state.ClusterTimeMs;
         for (var member = 1; member <= MemberId.MaxValue; member++)
         {
-            _lastAdmittedByMember[member] = state.GetLastAppliedCommand(new MemberId(member));
+            _lastAdmittedCommandByMember[member] = state.GetLastAppliedCommandId(new MemberId(member));
         }
     }
 
@@ -44,7 +44,7 @@ internal sealed class CommandAdmission
         string? rejectionReason
     )
     {
-        ref var lastAdmitted = ref _lastAdmittedByMember[origin.Value];
+        ref var lastAdmitted = ref _lastAdmittedCommandByMember[origin.Value];
         if (forwarded.Incarnation < lastAdmitted.Incarnation)
         {
             return null; // Sent by an earlier life of that member.

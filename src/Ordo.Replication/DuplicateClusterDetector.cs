@@ -5,16 +5,16 @@ namespace Ordo.Replication;
 /// The wall-clock time of the cluster's first start in Unix milliseconds, or 0 before it. A restored cluster continues
 /// an older history, so it has the time of the last command in its backup instead.
 /// </param>
-/// <param name="IsBootstrapped">True if the cluster started empty, false if it was restored or runs on etcd.</param>
+/// <param name="WasCreatedByBootstrap">True if the cluster started empty, false if it was restored or runs on etcd.</param>
 /// <param name="RestoredFromClusterId">The ID of the cluster whose backup was restored, or an empty ID.</param>
 public readonly record struct ClusterOrigin(
     long CreatedAtUnixMs,
-    bool IsBootstrapped,
+    bool WasCreatedByBootstrap,
     Guid RestoredFromClusterId = default
 )
 {
     /// <summary>A bootstrapped cluster before its first start.</summary>
-    public static ClusterOrigin Bootstrapped => new(CreatedAtUnixMs: 0, IsBootstrapped: true);
+    public static ClusterOrigin Bootstrapped => new(CreatedAtUnixMs: 0, WasCreatedByBootstrap: true);
 }
 
 /// <summary>What a running member contributes to the decisions that follow from a handshake.</summary>
@@ -22,7 +22,7 @@ public readonly record struct ClusterOrigin(
 /// <param name="HasLeader">Whether the member knows a leader, which implies that its cluster has a quorum.</param>
 /// <param name="Metadata">What the member remembers of its peers, or null until it has read its log.</param>
 /// <param name="IsLogEmpty">Whether the member has read its log and no leader has ever added an entry to it.</param>
-public readonly record struct LocalStatus(
+public readonly record struct LocalHandshakeContext(
     long UnixMs,
     bool HasLeader = false,
     MemberMetadata? Metadata = null,
@@ -55,7 +55,7 @@ internal sealed class DuplicateClusterDetector(Guid nameHash)
     /// <param name="identity">The identity of this member, which belongs to a cluster.</param>
     /// <param name="status">The current status of this member.</param>
     /// <param name="handshake">A handshake from a member of another cluster.</param>
-    public bool IsDuplicate(DirectoryIdentity identity, LocalStatus status, Handshake handshake)
+    public bool IsDuplicate(DirectoryIdentity identity, LocalHandshakeContext status, Handshake handshake)
     {
         // A member dials only the addresses that its cluster lists, but it responds to anyone. A response may thus come
         // from an unrelated cluster behind a reused IP address or a mistyped port.
@@ -67,15 +67,17 @@ internal sealed class DuplicateClusterDetector(Guid nameHash)
 
         // The predecessor of a restored cluster is the older of the two, whatever the clocks say.
         var configuration = identity.Configuration!;
-        if (handshake.Origin.RestoredFromClusterId == configuration.ClusterId)
+        if (handshake.ClusterOrigin.RestoredFromClusterId == configuration.ClusterId)
         {
             return false;
         }
 
-        var clusterAgeMs = status.UnixMs - identity.Origin.CreatedAtUnixMs;
-        var isRecent = identity.Origin.IsBootstrapped && clusterAgeMs < MaxDuplicateClusterAge.TotalMilliseconds;
+        var clusterAgeMs = status.UnixMs - identity.ClusterOrigin.CreatedAtUnixMs;
+        var isRecent =
+            identity.ClusterOrigin.WasCreatedByBootstrap && clusterAgeMs < MaxDuplicateClusterAge.TotalMilliseconds;
         var isPeerOlder =
-            handshake.Origin.CreatedAtUnixMs > 0 && handshake.Origin.CreatedAtUnixMs < identity.Origin.CreatedAtUnixMs;
+            handshake.ClusterOrigin.CreatedAtUnixMs > 0
+            && handshake.ClusterOrigin.CreatedAtUnixMs < identity.ClusterOrigin.CreatedAtUnixMs;
 
         // A member without a leader serves nothing. It may be a data directory that was mounted on the wrong machine,
         // and then it must not carry a stop back to its own cluster.
@@ -95,14 +97,14 @@ internal sealed class DuplicateClusterDetector(Guid nameHash)
             // Only a named cluster starts without having seen all of its members. Any other member's address held an
             // empty directory at the bootstrap, so the peer's directory was put there afterwards.
             var isUnseen =
-                configuration.HasClusterName
+                configuration.IsNamedCluster
                 && entry.Id.Generation == 0
-                && status.Metadata?.GetPeerIncarnation(entry.Id) is { Incarnation: 0 };
+                && status.Metadata?.GetPeerIncarnationRecord(entry.Id) is { Incarnation: 0 };
 
             // The peer may have created a named cluster that never had a quorum, and so issued nothing. If it had one,
             // that quorum overlaps ours: the peer remembers one of our members, which then stops the others.
             var mayHaveServed =
-                handshake.Configuration is not { HasClusterName: true, Version: 0 }
+                handshake.Configuration is not { IsNamedCluster: true, Version: 0 }
                 || handshake.LastSeenIncarnation is { Incarnation: > 0 };
             return isUnseen && mayHaveServed;
         }

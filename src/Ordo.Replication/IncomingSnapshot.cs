@@ -11,7 +11,7 @@ internal sealed class IncomingSnapshot(SnapshotWriter writer) : IDisposable
 {
     private readonly StateSnapshotLoader _loader = new();
 
-    public ulong Index => writer.Index;
+    public ulong LastIncludedIndex => writer.LastIncludedIndex;
 
     /// <summary>Where the next part begins.</summary>
     public long NextOffset => writer.Length;

@@ -8,20 +8,20 @@ namespace Ordo.Replication;
 /// One record of the write-ahead log: what the order persists, the member's boot number (PROMISES 12) and its notes.
 /// </summary>
 /// <remarks>All but the entries is so repeated at the head of every segment (PROMISES 8).</remarks>
-public sealed record LogRecord(PersistBatch Batch, ulong Incarnation, MemberMetadata Metadata)
+public sealed record LogRecord(PersistBatch PersistBatch, ulong Incarnation, MemberMetadata Metadata)
 {
     /// <summary>
     /// The same term, vote, boot number and notes behind its last entry: what another segment may begin with.
     /// </summary>
     public LogRecord WithoutEntries() =>
-        Batch.Entries.IsEmpty
+        PersistBatch.Entries.IsEmpty
             ? this
             : this with
             {
-                Batch = Batch with
+                PersistBatch = PersistBatch with
                 {
-                    PrevLogIndex = Batch.PrevLogIndex + Batch.Entries.Length,
-                    PrevLogTerm = Batch.Entries.Span[^1].Term,
+                    PrevLogIndex = PersistBatch.PrevLogIndex + PersistBatch.Entries.Length,
+                    PrevLogTerm = PersistBatch.Entries.Span[^1].Term,
                     Entries = default,
                 },
             };
@@ -29,17 +29,17 @@ public sealed record LogRecord(PersistBatch Batch, ulong Incarnation, MemberMeta
     /// <summary>Appends the record to a writer (docs/FORMATS.md, "Log record").</summary>
     public void Write(ByteWriter writer)
     {
-        writer.WriteVarInt64(Batch.Term.Value);
-        writer.WriteByte((byte)Batch.VotedFor.Value);
+        writer.WriteVarInt64(PersistBatch.Term.Value);
+        writer.WriteByte((byte)PersistBatch.VotedFor.Value);
         writer.WriteVarUInt64(Incarnation);
-        writer.WriteVarInt64(Batch.PrevLogIndex.Value);
-        writer.WriteVarInt64(Batch.PrevLogTerm.Value);
-        EntryCodec.Write(writer, Batch.Entries.Span);
+        writer.WriteVarInt64(PersistBatch.PrevLogIndex.Value);
+        writer.WriteVarInt64(PersistBatch.PrevLogTerm.Value);
+        EntryCodec.Write(writer, PersistBatch.Entries.Span);
         Metadata.Write(writer);
-        writer.WriteVarInt64(Batch.CommitIndex.Value);
-        if (Batch.VotedFor.Generation > 0)
+        writer.WriteVarInt64(PersistBatch.CommitIndex.Value);
+        if (PersistBatch.VotedFor.Generation > 0)
         {
-            writer.WriteVarUInt64((ulong)Batch.VotedFor.Generation);
+            writer.WriteVarUInt64((ulong)PersistBatch.VotedFor.Generation);
         }
     }
 

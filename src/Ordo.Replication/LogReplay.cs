@@ -25,7 +25,7 @@ internal sealed class LogReplay
 
     public void AddRecord(LogRecord record)
     {
-        var batch = record.Batch;
+        var batch = record.PersistBatch;
         (_term, _votedFor, _incarnation, _metadata) = (batch.Term, batch.VotedFor, record.Incarnation, record.Metadata);
         _commitIndex = LogIndex.Max(_commitIndex, batch.CommitIndex);
         if (GetTerm(batch.PrevLogIndex) != batch.PrevLogTerm)

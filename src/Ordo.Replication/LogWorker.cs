@@ -3,10 +3,10 @@ using Ordo.Raft;
 namespace Ordo.Replication;
 
 /// <summary>Something to be done to a member's log.</summary>
-/// <param name="ReleaseSegmentsUpTo">
+/// <param name="ReleaseSegmentsUpToIndex">
 /// The last entry of a durable snapshot, up to which segments may go; 0 when there is none.
 /// </param>
-public readonly record struct LogJob(LogRecord? Record, LogIndex ReleaseSegmentsUpTo);
+public readonly record struct LogJob(LogRecord? Record, LogIndex ReleaseSegmentsUpToIndex);
 
 /// <summary>What the owner of <see cref="LogWorker"/> does next.</summary>
 public enum LogWorkerAction
@@ -32,9 +32,9 @@ public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
 
     private LogRecord? _pendingRecord;
     private bool _isPendingRecordWritten;
-    private LogIndex _releaseSegmentsUpTo;
+    private LogIndex _releaseSegmentsUpToIndex;
     private bool _isSegmentReleasePending;
-    private bool _reportedDiskFull;
+    private bool _hasReportedDiskFull;
     private bool _wasIdle;
     private bool _hasTailMarker;
 
@@ -49,7 +49,7 @@ public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
     public void AddJob(in LogJob job)
     {
         _wasIdle = false;
-        _releaseSegmentsUpTo = LogIndex.Max(_releaseSegmentsUpTo, job.ReleaseSegmentsUpTo);
+        _releaseSegmentsUpToIndex = LogIndex.Max(_releaseSegmentsUpToIndex, job.ReleaseSegmentsUpToIndex);
         _isSegmentReleasePending |= job.Record is null;
         if (job.Record is { } record)
         {
@@ -64,7 +64,7 @@ public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
     {
         if (_isSegmentReleasePending && !_isPendingRecordWritten)
         {
-            storage.ReleaseSegmentsUpTo(_releaseSegmentsUpTo); // First of all: it may be the room that a record waits for.
+            storage.ReleaseSegmentsUpTo(_releaseSegmentsUpToIndex); // First of all: it may be the room that a record waits for.
             _isSegmentReleasePending = _hasTailMarker = false;
             return LogWorkerAction.Continue;
         }
@@ -89,8 +89,8 @@ public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
         storage.Flush();
         var flushed = _pendingRecord!;
         (_pendingRecord, _isPendingRecordWritten) = (null, false);
-        _reportedDiskFull = !storage.HasFreeSpace;
-        report(new PersistedInput(flushed.Batch.PersistId, storage.FlushedRecordNumber, storage.HasFreeSpace));
+        _hasReportedDiskFull = !storage.HasFreeSpace;
+        report(new PersistedInput(flushed.PersistBatch.PersistId, storage.FlushedRecordNumber, storage.HasFreeSpace));
         return flushed;
     }
 
@@ -147,9 +147,9 @@ public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
 
     private void ReportFreeSpace()
     {
-        if (_reportedDiskFull == storage.HasFreeSpace)
+        if (_hasReportedDiskFull == storage.HasFreeSpace)
         {
-            _reportedDiskFull = !storage.HasFreeSpace;
+            _hasReportedDiskFull = !storage.HasFreeSpace;
             report(new FreeSpaceInput(storage.HasFreeSpace));
         }
     }

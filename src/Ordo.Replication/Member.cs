@@ -18,7 +18,7 @@ public sealed class Member
     private const string NotAdminMessage = "The request no longer has the admin permission. Nothing was changed.";
 
     private readonly MemberOptions _options;
-    private readonly ReplicatedLog _log;
+    private readonly ReplicatedLog _replicatedLog;
     private readonly StateHashChecker _hashChecker;
     private readonly MembershipManager _membershipManager;
     private readonly QuotaProposer _quotaProposer;
@@ -31,15 +31,15 @@ public sealed class Member
     private RaftEffects? _raftEffects;
     private StepTime _stepTime;
     private Term _appliedTerm;
-    private long _bytesSinceSnapshot;
+    private long _appliedBytesSinceSnapshot;
     private int _proposedFeatureLevel;
     private bool _isSavingSnapshot;
     private LogIndex? _corruptUpToIndex; // What is damaged on the disk holds no entry behind this one.
     private int _snapshotFeatureLevel; // The feature level that the newest snapshot, or the one under way, has.
     private long _issuedIdCount;
     private long _publishedMessageCount;
-    private long _leaderChanges;
-    private Instant _nextStatusAt;
+    private long _leaderChangeCount;
+    private Instant _nextStatusBroadcastAt;
     private Instant _nextScrubAt;
 
     /// <summary>
@@ -51,7 +51,7 @@ public sealed class Member
         _stepTime = start;
         Metadata = recovered.Metadata;
         _membershipManager = new MembershipManager(
-            options.Raft.Self,
+            options.RaftOptions.Self,
             ReadClusterConfiguration(recovered.State),
             options.IsSecure
         );
@@ -65,10 +65,10 @@ public sealed class Member
         options = _hasExternalBackend
             ? options with
             {
-                Raft = options.Raft with { MaxAppliedEntriesPerStep = int.MaxValue },
+                RaftOptions = options.RaftOptions with { MaxAppliedEntriesPerStep = int.MaxValue },
             }
             : options; // It applies all it accepts.
-        _log = new ReplicatedLog(
+        _replicatedLog = new ReplicatedLog(
             options,
             recovered with
             {
@@ -79,7 +79,7 @@ public sealed class Member
         );
         AppliedIndex = recovered.RaftState.SnapshotIndex;
         _appliedTerm = recovered.RaftState.SnapshotTerm;
-        _nextStatusAt = Now;
+        _nextStatusBroadcastAt = Now;
     }
 
     /// <summary>The boot number of this start (PROMISES 12).</summary>
@@ -101,9 +101,9 @@ public sealed class Member
     public OrdoState State { get; private set; }
 
     /// <summary>For checkers; nobody else drives it.</summary>
-    public RaftMachine Raft => _log.Raft;
+    public RaftMachine Raft => _replicatedLog.Raft;
 
-    public ConsensusRole Role => _log.Role;
+    public ConsensusRole Role => _replicatedLog.Role;
 
     /// <summary>Takes everything that happened since the last turn, and gives what is to be written and sent.</summary>
     public MemberEffects Step(StepTime time, ReadOnlySpan<MemberInput> inputs)
@@ -121,7 +121,7 @@ public sealed class Member
         _effects.Clear();
         ProcessedInputCount = 0;
         _stepTime = time;
-        _log.BeginStep(time);
+        _replicatedLog.BeginStep(time);
         ProposeQuotas(); // Before the inputs, so that the quotas already apply to the first client command.
         foreach (var input in inputs)
         {
@@ -129,16 +129,16 @@ public sealed class Member
             ProcessedInputCount++;
         }
 
-        _log.DispatchPending(State, _effects);
-        if (_leaderChanges != _log.LeaderChanges)
+        _replicatedLog.DispatchPendingRequests(State, _effects);
+        if (_leaderChangeCount != _replicatedLog.LeaderChangeCount)
         {
-            _leaderChanges = _log.LeaderChanges;
+            _leaderChangeCount = _replicatedLog.LeaderChangeCount;
             _membershipManager.OnLeaderChanged(_effects);
         }
 
         SendStatusToPeers();
         var metadata = Metadata;
-        _raftEffects = _log.CollectEffects(_effects, ref metadata);
+        _raftEffects = _replicatedLog.CollectEffects(_effects, ref metadata);
         Metadata = metadata;
         return _effects;
     }
@@ -150,17 +150,17 @@ public sealed class Member
     {
         ProcessRaftEffects(_raftEffects ?? throw new MemberInvariantException("A turn ended that had not begun."));
         _raftEffects = null;
-        _proposedFeatureLevel = _log.IsDiskStalled ? 0 : _proposedFeatureLevel; // It is given up with all other commands.
-        var next = _log.EndStep(_effects);
-        _nextStatusAt = _log.ShouldSendStatus ? Now : _nextStatusAt;
-        _effects.NextStepAt = Instant.Min(next, _nextStatusAt);
+        _proposedFeatureLevel = _replicatedLog.IsDiskStalled ? 0 : _proposedFeatureLevel; // It is given up with all other commands.
+        var next = _replicatedLog.EndStep(_effects);
+        _nextStatusBroadcastAt = _replicatedLog.ShouldSendStatus ? Now : _nextStatusBroadcastAt;
+        _effects.NextStepAt = Instant.Min(next, _nextStatusBroadcastAt);
     }
 
     /// <inheritdoc cref="ReplicatedLog.IsIdle"/>
-    public bool IsIdle => _log.IsIdle;
+    public bool IsIdle => _replicatedLog.IsIdle;
 
-    /// <inheritdoc cref="ReplicatedLog.IsIsolated"/>
-    public bool IsIsolated => _log.IsIsolated;
+    /// <inheritdoc cref="ReplicatedLog.IsCutOffFromUpdates"/>
+    public bool IsCutOffFromUpdates => _replicatedLog.IsCutOffFromUpdates;
 
     /// <summary>The member stops for good: everybody who still waits gets a failure.</summary>
     /// <param name="midStep">
@@ -174,14 +174,14 @@ public sealed class Member
         }
 
         _membershipManager.OnLeaderChanged(_effects);
-        _log.FailPendingRequests(_effects);
+        _replicatedLog.FailPendingRequests(_effects);
         return _effects;
     }
 
     public LocalMemberInfo GetInfo() =>
         new()
         {
-            Self = _options.Raft.Self,
+            Self = _options.RaftOptions.Self,
             Term = Raft.Term,
             Role = Role,
             Leader = Raft.Leader,
@@ -191,14 +191,14 @@ public sealed class Member
             AppliedIndex = AppliedIndex,
             StateMachinePosition = State.Position,
             StateHash = State.Hash,
-            PendingCommandCount = _log.PendingCommandCount,
+            PendingCommandCount = _replicatedLog.PendingCommandCount,
             SequenceCount = State.Sequences.Count,
             IdempotencyKeyCount = State.IdempotencyKeyCount,
             RegisteredNumberCount = State.Registers.RetainedNumberCount,
             IssuedIdCount = _issuedIdCount,
             TopicCount = State.Topics.Count,
-            TopicBytes = State.Topics.Bytes,
-            HasFreeSpace = _log.HasFreeSpace,
+            TopicBytes = State.Topics.TotalSizeBytes,
+            HasFreeSpace = _replicatedLog.HasFreeSpace,
             Configuration = Configuration,
             PeerStatuses = new Dictionary<MemberId, (MemberStatus, Instant)>(_peerStatuses),
         };
@@ -211,22 +211,22 @@ public sealed class Member
         new(
             Role,
             Raft.Leader.Value,
-            _leaderChanges,
+            _leaderChangeCount,
             Raft.Term.Value,
             Raft.LastIndex.Value,
             Raft.FlushedIndex.Value,
             Raft.CommitIndex.Value,
             AppliedIndex.Value,
             (long)State.Position,
-            _log.PendingCommandCount,
+            _replicatedLog.PendingCommandCount,
             State.Sequences.Count,
             State.IdempotencyKeyCount,
             State.Registers.RetainedNumberCount,
             State.Topics.Count,
-            State.Topics.Bytes,
+            State.Topics.TotalSizeBytes,
             _issuedIdCount,
             _publishedMessageCount,
-            _log.HasFreeSpace,
+            _replicatedLog.HasFreeSpace,
             State.Quotas.MaxFractionUsed
         );
 
@@ -249,32 +249,39 @@ public sealed class Member
                 HandlePeerStatus(peer.From, status);
                 break;
             case PeerMessageInput peer:
-                _log.ReceivePeerMessage(peer.From, peer.Message);
+                _replicatedLog.ReceivePeerMessage(peer.From, peer.Message);
                 break;
             case PersistedInput persisted:
-                _log.OnPersisted(persisted);
+                _replicatedLog.OnPersisted(persisted);
                 FlushedRecordNumber = persisted.RecordNumber;
                 break;
             case PeerConnectedInput connection:
-                _log.OnPeerConnected(connection.Peer);
-                _nextStatusAt = Now; // Before anything else it hears who this is.
+                _replicatedLog.OnPeerConnected(connection.Peer);
+                _nextStatusBroadcastAt = Now; // Before anything else it hears who this is.
                 break;
             case PeerDisconnectedInput connection:
-                _log.OnPeerDisconnected(connection.Peer);
+                _replicatedLog.OnPeerDisconnected(connection.Peer);
                 _hashChecker.RemovePeer(connection.Peer);
                 _membershipManager.OnPeerDisconnected(connection.Peer);
                 break;
             case HandshakeInput received:
                 _membershipManager.OnHandshake(received.Handshake, Now);
-                _membershipManager.ProposeAutomaticChange(_log, State.ClusterFeatureLevel.Current, Now);
+                _membershipManager.ProposeAutomaticChange(_replicatedLog, State.ClusterFeatureLevel.Current, Now);
                 break;
             case MembershipChangeInput change
-                when _log.IsReadyLeader && !State.Access.IsAllowed(change.Principal, Permission.Admin, ""):
+                when _replicatedLog.IsReadyLeader
+                    && !State.AccessControl.IsAllowed(change.Principal, Permission.Admin, ""):
                 // Only a leader proposes a change, and its state contains every acknowledged revocation.
                 _effects.CommandFailures.Add((change.Callback, new Failure(FailureKind.Rejected, NotAdminMessage)));
                 break;
             case MembershipChangeInput change:
-                _membershipManager.HandleChangeRequest(change, _log, State.ClusterFeatureLevel.Current, Now, _effects);
+                _membershipManager.HandleChangeRequest(
+                    change,
+                    _replicatedLog,
+                    State.ClusterFeatureLevel.Current,
+                    Now,
+                    _effects
+                );
                 break;
             case PeerRolledBackInput rolledBack:
                 Metadata = Configuration.FindMember(rolledBack.Peer) is null
@@ -282,7 +289,7 @@ public sealed class Member
                     : Metadata.WithUnknownIncarnation(rolledBack.Peer);
                 break; // An earlier life says nothing of this one.
             case FreeSpaceInput freeSpace:
-                _log.OnFreeSpaceChanged(freeSpace.HasFreeSpace);
+                _replicatedLog.OnFreeSpaceChanged(freeSpace.HasFreeSpace);
                 break;
             case SnapshotSavedInput saved:
                 HandleSnapshotSaved(saved);
@@ -306,7 +313,7 @@ public sealed class Member
                 Raft.OnSnapshotWriteFailed(failed.Index, Now);
                 break;
             case TransferLeadershipInput transfer:
-                _log.TransferLeadership(transfer.To);
+                _replicatedLog.TransferLeadership(transfer.To);
                 break;
             default:
                 throw new MemberInvariantException($"No rule for {input.GetType().Name}.");
@@ -315,19 +322,22 @@ public sealed class Member
 
     private void HandleSubmit(SubmitInput submit)
     {
-        if (_log.GetUnavailableReason() is { } reason)
+        if (_replicatedLog.GetUnavailableReason() is { } reason)
         {
             _effects.CommandFailures.Add((submit.Callback, new Failure(FailureKind.Unavailable, reason)));
         }
         else if (
             // A user could learn from this shortcut how far another user's session is, so users do not get it.
-            submit is { Session: { } session, Principal.IsUser: false }
+            submit is { SessionRequestId: { } session, Principal.IsUser: false }
             && State.Sessions.PrecheckRequest(session) is not CommandStatus.None and var status
         )
         {
             _effects.CommandResults.Add((submit.Callback, CommandResult.FromStatus(status)));
         }
-        else if ((EnsureFeatureLevel(submit.Command.RequiredFeatureLevel) ?? _log.SubmitCommand(submit)) is { } failure)
+        else if (
+            (EnsureFeatureLevel(submit.Command.RequiredFeatureLevel) ?? _replicatedLog.SubmitCommand(submit)) is
+            { } failure
+        )
         {
             _effects.CommandFailures.Add((submit.Callback, failure));
         }
@@ -335,18 +345,24 @@ public sealed class Member
 
     private void ProposeQuotas()
     {
-        var smallest = Now >= _nextStatusAt && IsCaughtUp ? GetSmallestQuotaCapacity() : null;
+        var smallest = Now >= _nextStatusBroadcastAt && IsCaughtUp ? GetSmallestQuotaCapacity() : null;
         if (
-            _log.GetUnavailableReason() is not null
-            || _quotaProposer.GetNextCommand(State.Quotas.CurrentQuotas, smallest) is not { } command
+            _replicatedLog.GetUnavailableReason() is not null
+            || _quotaProposer.GetCommandToPropose(State.Quotas.CurrentQuotas, smallest) is not { } command
         )
         {
             return;
         }
 
         if (
-            _log.SubmitCommand(
-                new SubmitInput(_quotaProposer, command, Session: null, Instant.DistantFuture, Principal.System)
+            _replicatedLog.SubmitCommand(
+                new SubmitInput(
+                    _quotaProposer,
+                    command,
+                    SessionRequestId: null,
+                    Instant.DistantFuture,
+                    Principal.System
+                )
             ) is
             { } failure
         )
@@ -365,7 +381,7 @@ public sealed class Member
             {
                 smallest = Quotas.Min(smallest, peer.Status.QuotaCapacity);
             }
-            else if (entry.Id != _options.Raft.Self && entry.Id != BootstrapMachine.ExternalBackendMemberId)
+            else if (entry.Id != _options.RaftOptions.Self && entry.Id != BootstrapMachine.ExternalBackendMemberId)
             {
                 return null;
             }
@@ -380,7 +396,7 @@ public sealed class Member
         {
             _effects.ReadsToRun.Add(read.Callback);
         }
-        else if (_log.EnqueueRead(read) is { } failure)
+        else if (_replicatedLog.EnqueueRead(read) is { } failure)
         {
             _effects.ReadFailures.Add((read.Callback, failure));
         }
@@ -388,8 +404,8 @@ public sealed class Member
 
     private void HandlePeerStatus(MemberId from, MemberStatus status)
     {
-        _log.HandlePeerStatus(from, status);
-        Metadata = Metadata.WithPeerIncarnation(from, status.LastFlushedRecord);
+        _replicatedLog.HandlePeerStatus(from, status);
+        Metadata = Metadata.WithPeerIncarnationRecord(from, status.LastFlushedRecord);
         if (Configuration.FindMember(from) is not { } entry)
         {
             return; // It was removed, or comes with an entry that is not applied yet.
@@ -410,7 +426,7 @@ public sealed class Member
             ApplyEntry(entry);
         }
 
-        _log.CompleteReads(raftEffects, AppliedIndex, _effects);
+        _replicatedLog.CompleteReads(raftEffects, AppliedIndex, _effects);
         _effects.ShouldOpenSnapshot = raftEffects.ShouldOpenSnapshot;
         _effects.SnapshotPartsToRead.AddRange(raftEffects.SnapshotReadRequests);
         _effects.ShouldCloseSnapshot = raftEffects.ShouldCloseSnapshot;
@@ -422,11 +438,11 @@ public sealed class Member
     {
         AppliedIndex = entry.Index;
         _appliedTerm = entry.Term;
-        _bytesSinceSnapshot += entry.EstimatedBytes;
+        _appliedBytesSinceSnapshot += entry.EstimatedBytes;
         if (entry.Kind == EntryKind.NoOp)
         {
             _hashChecker.OnApplied(AppliedIndex, State);
-            _log.OnNoOpApplied(entry.Term, State);
+            _replicatedLog.OnNoOpApplied(entry.Term, State);
             return;
         }
 
@@ -438,17 +454,17 @@ public sealed class Member
             return;
         }
 
-        var users = State.Access.Users;
+        var users = State.AccessControl.Users;
         var applied = State.Apply(entry.Command.Span);
-        if (!ReferenceEquals(users, State.Access.Users) && !_hasExternalBackend)
+        if (!ReferenceEquals(users, State.AccessControl.Users) && !_hasExternalBackend)
         {
-            Raft.PersistCommitIndex(); // After a restart, the member can then apply this change without a quorum.
+            Raft.RequestCommitIndexPersist(); // After a restart, the member can then apply this change without a quorum.
         }
 
         _issuedIdCount += applied.IssuedIdCount;
         _publishedMessageCount += applied.PublishedMessageCount;
         _hashChecker.OnApplied(AppliedIndex, State);
-        _log.OnCommandApplied(applied, _effects);
+        _replicatedLog.OnCommandApplied(applied, _effects);
     }
 
     /// <summary>The state says who belongs to the cluster now.</summary>
@@ -489,7 +505,7 @@ public sealed class Member
         var stateBytes = _options.ScaleSnapshotInterval ? State.Quotas.TotalUsedBytes : 0;
         var isDue =
             isRepair
-            || _bytesSinceSnapshot >= Math.Max(_options.SnapshotIntervalBytes, stateBytes)
+            || _appliedBytesSinceSnapshot >= Math.Max(_options.SnapshotIntervalBytes, stateBytes)
             || State.ClusterFeatureLevel.Current > _snapshotFeatureLevel;
         if (_isSavingSnapshot || !isDue)
         {
@@ -498,7 +514,7 @@ public sealed class Member
 
         _isSavingSnapshot = true;
         _snapshotFeatureLevel = State.ClusterFeatureLevel.Current;
-        _bytesSinceSnapshot = 0;
+        _appliedBytesSinceSnapshot = 0;
         _effects.SnapshotToSave = new SnapshotToSave(AppliedIndex, _appliedTerm, State.CreateSnapshot(), isRepair);
     }
 
@@ -526,7 +542,13 @@ public sealed class Member
 
     private void HandleSnapshotInstalled(SnapshotInstalledInput installed)
     {
-        if (!_log.TryInstallSnapshot(installed, ReadClusterConfiguration(installed.State).Membership, _effects))
+        if (
+            !_replicatedLog.TryInstallSnapshot(
+                installed,
+                ReadClusterConfiguration(installed.State).Membership,
+                _effects
+            )
+        )
         {
             return;
         }
@@ -535,42 +557,42 @@ public sealed class Member
         _snapshotFeatureLevel = State.ClusterFeatureLevel.Current;
         AppliedIndex = installed.Index;
         _appliedTerm = installed.Term;
-        _bytesSinceSnapshot = 0;
+        _appliedBytesSinceSnapshot = 0;
         UpdateClusterConfiguration();
     }
 
     private void SendStatusToPeers()
     {
-        if (Now < _nextStatusAt && !_log.ShouldSendStatus)
+        if (Now < _nextStatusBroadcastAt && !_replicatedLog.ShouldSendStatus)
         {
             return;
         }
 
-        _log.ShouldSendStatus = false;
-        _nextStatusAt = Now + _options.StatusInterval;
+        _replicatedLog.ShouldSendStatus = false;
+        _nextStatusBroadcastAt = Now + _options.StatusBroadcastInterval;
         if (_corruptUpToIndex is null && Now >= _nextScrubAt)
         {
             _nextScrubAt = Now + ScrubInterval;
             _effects.ShouldScrub = true;
         }
 
-        if (!_log.HasFreeSpace)
+        if (!_replicatedLog.HasFreeSpace)
         {
-            _log.TransferLeadership(); // The one chosen last time may not have taken over.
+            _replicatedLog.TransferLeadership(); // The one chosen last time may not have taken over.
         }
 
-        _membershipManager.ProposeAutomaticChange(_log, State.ClusterFeatureLevel.Current, Now);
+        _membershipManager.ProposeAutomaticChange(_replicatedLog, State.ClusterFeatureLevel.Current, Now);
         var status = new MemberStatus(
             Role,
             AppliedIndex,
-            _log.CreateClusterTimeReport(),
+            _replicatedLog.CreateClusterTimeReport(),
             new IncarnationRecord(Incarnation, FlushedRecordNumber),
             State.Hash,
             _options.QuotaCapacity
         );
         foreach (var member in Raft.Membership.AllMembers)
         {
-            if (member != _options.Raft.Self)
+            if (member != _options.RaftOptions.Self)
             {
                 _effects.MessagesToSend.Add((member, status));
             }
@@ -581,7 +603,7 @@ public sealed class Member
     /// The feature level of the oldest program that speaks the current peer protocol. A member of a named cluster that
     /// has not been seen yet supports at least this level.
     /// </summary>
-    private const int NamedClusterMinFeatureLevel = FeatureLevel.Registers;
+    private const int NamedClusterMinFeatureLevel = FeatureLevel.NumberRegisters;
 
     /// <summary>
     /// Has the feature level raised before the first command that needs it; gives why that cannot be yet (PROMISES 22).
@@ -597,7 +619,7 @@ public sealed class Member
             _membershipManager
                 .GetMembersBelowFeatureLevel(
                     level,
-                    assumedLevel: Configuration.HasClusterName ? NamedClusterMinFeatureLevel : 0
+                    assumedLevel: Configuration.IsNamedCluster ? NamedClusterMinFeatureLevel : 0
                 )
                 .FirstOrDefault() is
             { Member.IsNone: false } outdated
@@ -607,7 +629,7 @@ public sealed class Member
             {
                 FeatureLevel.Topics => "topics",
                 FeatureLevel.MembershipChanges => "users",
-                FeatureLevel.Restores => "restored sequences",
+                FeatureLevel.BackupRestores => "restored sequences",
                 _ => "numbers with a format",
             };
             return new Failure(
@@ -618,11 +640,11 @@ public sealed class Member
             );
         }
 
-        var failure = _log.SubmitCommand(
+        var failure = _replicatedLog.SubmitCommand(
             new SubmitInput(
                 NullCallback.Instance,
                 new RaiseFeatureLevelCommand(level),
-                Session: null,
+                SessionRequestId: null,
                 Instant.DistantFuture,
                 Principal.System
             )

@@ -71,7 +71,7 @@ public sealed class MemberEffects
 
         while (_invokedCallbackCounts.ReadsToRun < ReadsToRun.Count)
         {
-            ReadsToRun[_invokedCallbackCounts.ReadsToRun++].ReadState(state);
+            ReadsToRun[_invokedCallbackCounts.ReadsToRun++].OnReadReady(state);
         }
 
         while (_invokedCallbackCounts.ReadFailures < ReadFailures.Count)
@@ -111,7 +111,7 @@ public sealed record SnapshotToSave(LogIndex Index, Term Term, StateSnapshot Sta
 public sealed record MemberStatus(
     ConsensusRole Role,
     LogIndex AppliedIndex,
-    ClusterTimeReport ClusterTime,
+    ClusterTimeReport ClusterTimeReport,
     IncarnationRecord LastFlushedRecord,
     StateHash StateHash,
     Quotas QuotaCapacity = default

@@ -11,7 +11,7 @@ public abstract record MemberInput;
 public sealed record SubmitInput(
     ICommandCallback Callback,
     Command Command,
-    SessionRequestId? Session,
+    SessionRequestId? SessionRequestId,
     Instant Deadline,
     Principal Principal
 ) : MemberInput;

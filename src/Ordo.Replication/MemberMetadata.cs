@@ -45,27 +45,27 @@ public readonly record struct IncarnationRecord(ulong Incarnation, ulong RecordN
 /// What a member writes with each record of its log: the cluster's age, and what the others have shown to have flushed.
 /// </summary>
 public sealed record MemberMetadata(
-    ClusterTimeCheckpoint ClusterTime,
-    FrozenDictionary<MemberId, IncarnationRecord> PeerIncarnations
+    ClusterTimeCheckpoint ClusterTimeCheckpoint,
+    FrozenDictionary<MemberId, IncarnationRecord> PeerIncarnationRecords
 )
 {
     public static MemberMetadata Empty { get; } = new(default, FrozenDictionary<MemberId, IncarnationRecord>.Empty);
 
-    public MemberMetadata WithClusterTime(ClusterTimeCheckpoint checkpoint) =>
-        checkpoint == ClusterTime ? this : this with { ClusterTime = checkpoint };
+    public MemberMetadata WithClusterTimeCheckpoint(ClusterTimeCheckpoint checkpoint) =>
+        checkpoint == ClusterTimeCheckpoint ? this : this with { ClusterTimeCheckpoint = checkpoint };
 
     /// <summary>
     /// The same with what another member has flushed, if that is news; messages of its earlier starts may come late.
     /// </summary>
-    public MemberMetadata WithPeerIncarnation(MemberId member, IncarnationRecord flushed)
+    public MemberMetadata WithPeerIncarnationRecord(MemberId member, IncarnationRecord flushed)
     {
         member = member.WithoutGeneration; // A later life has higher boot numbers.
-        var known = PeerIncarnations.GetValueOrDefault(member);
+        var known = PeerIncarnationRecords.GetValueOrDefault(member);
         return (flushed.Incarnation, flushed.RecordNumber).CompareTo((known.Incarnation, known.RecordNumber)) <= 0
             ? this
             : this with
             {
-                PeerIncarnations = new Dictionary<MemberId, IncarnationRecord>(PeerIncarnations)
+                PeerIncarnationRecords = new Dictionary<MemberId, IncarnationRecord>(PeerIncarnationRecords)
                 {
                     [member] = flushed,
                 }.ToFrozenDictionary(),
@@ -79,10 +79,10 @@ public sealed record MemberMetadata(
     /// The fact that the member has run is kept. Otherwise a named cluster would accept it with an empty directory.
     /// </remarks>
     public MemberMetadata WithUnknownIncarnation(MemberId member) =>
-        GetPeerIncarnation(member).Incarnation > IncarnationRecord.Unknown.Incarnation
+        GetPeerIncarnationRecord(member).Incarnation > IncarnationRecord.Unknown.Incarnation
             ? this with
             {
-                PeerIncarnations = new Dictionary<MemberId, IncarnationRecord>(PeerIncarnations)
+                PeerIncarnationRecords = new Dictionary<MemberId, IncarnationRecord>(PeerIncarnationRecords)
                 {
                     [member.WithoutGeneration] = IncarnationRecord.Unknown,
                 }.ToFrozenDictionary(),
@@ -90,15 +90,15 @@ public sealed record MemberMetadata(
             : this;
 
     /// <summary>What another member has shown to have flushed; the default when nothing is known.</summary>
-    public IncarnationRecord GetPeerIncarnation(MemberId member) =>
-        PeerIncarnations.GetValueOrDefault(member.WithoutGeneration);
+    public IncarnationRecord GetPeerIncarnationRecord(MemberId member) =>
+        PeerIncarnationRecords.GetValueOrDefault(member.WithoutGeneration);
 
     internal void Write(ByteWriter writer)
     {
-        writer.WriteVarInt64(ClusterTime.ClusterTimeMs);
-        writer.WriteVarInt64(ClusterTime.UnixMs);
-        writer.WriteVarUInt64((ulong)PeerIncarnations.Count);
-        foreach (var (member, last) in PeerIncarnations)
+        writer.WriteVarInt64(ClusterTimeCheckpoint.ClusterTimeMs);
+        writer.WriteVarInt64(ClusterTimeCheckpoint.UnixMs);
+        writer.WriteVarUInt64((ulong)PeerIncarnationRecords.Count);
+        foreach (var (member, last) in PeerIncarnationRecords)
         {
             writer.WriteByte((byte)member.Value);
             last.Write(writer);

@@ -6,9 +6,9 @@ namespace Ordo.Replication;
 /// <summary>How one member behaves, the same in production and in the simulator.</summary>
 public sealed record MemberOptions
 {
-    public const long DefaultMaxPendingBytes = 64L * 1024 * 1024;
+    public const long DefaultMaxPendingCommandBytes = 64L * 1024 * 1024;
 
-    public required RaftOptions Raft { get; init; }
+    public required RaftOptions RaftOptions { get; init; }
 
     /// <summary>Whether it speaks TLS to members that do.</summary>
     public bool IsSecure { get; init; }
@@ -19,7 +19,7 @@ public sealed record MemberOptions
     public int MaxPendingCommands { get; init; } = 16_384;
 
     /// <summary>The most bytes of commands that left this member without a result yet.</summary>
-    public long MaxPendingBytes { get; init; } = DefaultMaxPendingBytes;
+    public long MaxPendingCommandBytes { get; init; } = DefaultMaxPendingCommandBytes;
 
     public int MaxPendingReads { get; init; } = 16_384;
 
@@ -55,5 +55,5 @@ public sealed record MemberOptions
     public TimeSpan ResendTimeout { get; init; } = TimeSpan.FromMilliseconds(250);
 
     /// <summary>How often a member tells the others its role and position.</summary>
-    public TimeSpan StatusInterval { get; init; } = TimeSpan.FromMilliseconds(500);
+    public TimeSpan StatusBroadcastInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 }

@@ -17,8 +17,8 @@ public sealed class MemberStorage : IDisposable
     private const int ScrubBufferBytes = 64 * 1024; // in pieces behind which no flush waits long.
 
     private readonly IDisk _disk;
-    private readonly WriteAheadLog _log;
-    private readonly SnapshotStore _snapshots;
+    private readonly WriteAheadLog _wal;
+    private readonly SnapshotStore _snapshotStore;
     private readonly int _maxBatchBytes;
     private readonly int _snapshotPartBytes;
     private readonly ByteWriter _recordBuffer = new(64 * 1024);
@@ -27,7 +27,7 @@ public sealed class MemberStorage : IDisposable
     private LogRecord? _lastRecord;
     private bool _isDiskFull;
     private IncomingSnapshot? _incomingSnapshot;
-    private SnapshotReader? _openSnapshot;
+    private SnapshotReader? _openSnapshotReader;
     private IEnumerator<int>? _scrubEnumerator;
     private byte[]? _scrubBuffer;
 
@@ -37,9 +37,9 @@ public sealed class MemberStorage : IDisposable
         _maxBatchBytes = options.MaxPayloadBytes;
         _snapshotPartBytes = Math.Min(MaxSnapshotPartBytes, options.SegmentBytes);
         var replay = new LogReplay();
-        _snapshots = SnapshotStore.Open(disk, identity);
+        _snapshotStore = SnapshotStore.Open(disk, identity);
         var state = LoadStateFromSnapshot();
-        _log = WriteAheadLog.Open(disk, identity, options, (number, segmentGeneration, payload) =>
+        _wal = WriteAheadLog.Open(disk, identity, options, (number, segmentGeneration, payload) =>
         {
             var record = LogRecord.TryRead(payload.ToArray())
                 ?? throw new MemberInvariantException(
@@ -49,10 +49,10 @@ public sealed class MemberStorage : IDisposable
             TrackLastRecord(segmentGeneration, record);
         });
         RecoveredState = replay.BuildRecoveredState(
-            _snapshots.Latest is { } newest ? CreateSnapshotPart(newest, offset: 0, default) : null,
+            _snapshotStore.Latest is { } newest ? CreateSnapshotPart(newest, offset: 0, default) : null,
             state,
             identity.Member,
-            _log.LastRecordNumber + 1,
+            _wal.LastRecordNumber + 1,
             random,
             baseIncarnation
         );
@@ -61,12 +61,12 @@ public sealed class MemberStorage : IDisposable
     /// <summary>What was found at start. The new boot number is durable.</summary>
     public RecoveredState RecoveredState { get; }
 
-    public int LogSegmentCount => _log.SegmentCount;
-    public ulong FlushedRecordNumber => _log.FlushedRecordNumber;
-    public long FlushedBytes => _log.FlushedBytes;
+    public int LogSegmentCount => _wal.SegmentCount;
+    public ulong FlushedRecordNumber => _wal.FlushedRecordNumber;
+    public long FlushedBytes => _wal.FlushedBytes;
 
     /// <summary>Whether the next batch can be written for certain.</summary>
-    public bool HasFreeSpace => !_isDiskFull || _log.HasCapacityFor(_maxBatchBytes);
+    public bool HasFreeSpace => !_isDiskFull || _wal.HasCapacityFor(_maxBatchBytes);
 
     /// <summary>
     /// Reads what the directory holds, and makes the next boot number durable with <paramref name="random"/> in it.
@@ -116,28 +116,28 @@ public sealed class MemberStorage : IDisposable
     {
         WriteAheadLog.StartRecord(_recordBuffer);
         record.Write(_recordBuffer);
-        if (!_log.TryEnsureCapacity(_recordBuffer.Length, useReserve: record.Batch.Entries.IsEmpty))
+        if (!_wal.TryEnsureCapacity(_recordBuffer.Length, useReserve: record.PersistBatch.Entries.IsEmpty))
         {
             _isDiskFull = true;
             return false;
         }
 
-        TrackLastRecord(_log.Write(_recordBuffer).SegmentGeneration, record);
+        TrackLastRecord(_wal.Write(_recordBuffer).SegmentGeneration, record);
         return true;
     }
 
-    public void Flush() => _log.Flush();
+    public void Flush() => _wal.Flush();
 
     /// <summary>One step towards the next segment, ahead of time. True when nothing is left to do for now.</summary>
     public bool PreallocateSpareSegment()
     {
-        var state = _log.PreallocateSpareSegment();
+        var state = _wal.PreallocateSpareSegment();
         _isDiskFull = state == SpareSegmentState.DiskFull;
         return state is SpareSegmentState.Ready or SpareSegmentState.DiskFull;
     }
 
     /// <summary>See <see cref="WriteAheadLog.AppendTailMarker"/>; for times without work.</summary>
-    public void AppendTailMarker() => _log.AppendTailMarker();
+    public void AppendTailMarker() => _wal.AppendTailMarker();
 
     /// <summary>Frees the segments that hold nothing behind a durable snapshot.</summary>
     /// <remarks>
@@ -146,7 +146,7 @@ public sealed class MemberStorage : IDisposable
     public void ReleaseSegmentsUpTo(LogIndex snapshotIndex)
     {
         if (
-            _log.IsActiveSegmentCorrupt
+            _wal.IsActiveSegmentCorrupt
             && _currentSegment.LastIndex <= snapshotIndex
             && _lastRecord is { } last
             && TryWriteRecord(last.WithoutEntries())
@@ -160,7 +160,7 @@ public sealed class MemberStorage : IDisposable
             _closedSegments.Dequeue();
         }
 
-        _log.ReleaseSegmentsBefore(
+        _wal.ReleaseSegmentsBefore(
             _closedSegments.TryPeek(out var first) ? first.SegmentGeneration : _currentSegment.SegmentGeneration
         );
     }
@@ -175,7 +175,7 @@ public sealed class MemberStorage : IDisposable
     {
         _scrubBuffer ??= new byte[Math.Min(ScrubBufferBytes, _snapshotPartBytes)];
         var progress = _scrubEnumerator
-            ?? _snapshots.Scrub(_scrubBuffer).Concat(_log.Scrub(_scrubBuffer)).GetEnumerator();
+            ?? _snapshotStore.Scrub(_scrubBuffer).Concat(_wal.Scrub(_scrubBuffer)).GetEnumerator();
         _scrubEnumerator = null; // At the end, and after damage, it begins with the snapshot again: under load the log never comes to an end.
         try
         {
@@ -199,7 +199,7 @@ public sealed class MemberStorage : IDisposable
         }
         catch (CorruptLogException exception)
         {
-            _log.MarkSegmentCorrupt(exception.FileName);
+            _wal.MarkSegmentCorrupt(exception.FileName);
             throw;
         }
     }
@@ -213,41 +213,43 @@ public sealed class MemberStorage : IDisposable
             return;
         }
 
-        if (_incomingSnapshot?.Index <= (ulong)snapshot.Index.Value)
+        if (_incomingSnapshot?.LastIncludedIndex <= (ulong)snapshot.Index.Value)
         {
             DiscardIncomingSnapshot(); // This one holds all of it.
         }
 
-        _snapshots.Save((ulong)snapshot.Index.Value, (ulong)snapshot.Term.Value, writer => snapshot.State.Write(chunk =>
-            {
-                stop.ThrowIfCancellationRequested();
-                writer.Write(chunk);
-            }));
+        _snapshotStore.Save((ulong)snapshot.Index.Value, (ulong)snapshot.Term.Value, writer => snapshot.State.Write(
+                chunk =>
+                {
+                    stop.ThrowIfCancellationRequested();
+                    writer.Write(chunk);
+                }
+            ));
     }
 
     /// <summary>Opens the newest snapshot for <see cref="ReadSnapshotPart"/>, and says which one it is.</summary>
     public SnapshotPart OpenSnapshot()
     {
         CloseSnapshot();
-        _openSnapshot = _snapshots.TryOpenLatest()
+        _openSnapshotReader = _snapshotStore.TryOpenLatest()
             ?? throw new MemberInvariantException("A snapshot is asked for before there is one.");
-        return CreateSnapshotPart(_openSnapshot.Info, offset: 0, default);
+        return CreateSnapshotPart(_openSnapshotReader.Info, offset: 0, default);
     }
 
     /// <summary>Reads a part of the open snapshot.</summary>
     public SnapshotPart ReadSnapshotPart(long offset)
     {
-        var reader = _openSnapshot
+        var reader = _openSnapshotReader
             ?? throw new MemberInvariantException("A part of a snapshot is asked for, and none is open.");
-        var bytes = new byte[Math.Min(_snapshotPartBytes, reader.Info.Length - offset)];
+        var bytes = new byte[Math.Min(_snapshotPartBytes, reader.Info.StateBytes - offset)];
         reader.Read(offset, bytes);
         return CreateSnapshotPart(reader.Info, offset, bytes);
     }
 
     public void CloseSnapshot()
     {
-        _openSnapshot?.Dispose();
-        _openSnapshot = null;
+        _openSnapshotReader?.Dispose();
+        _openSnapshotReader = null;
     }
 
     /// <summary>Reads the newest snapshot from its beginning to its end.</summary>
@@ -293,7 +295,7 @@ public sealed class MemberStorage : IDisposable
         try
         {
             _incomingSnapshot ??= new IncomingSnapshot(
-                _snapshots.CreateWriter((ulong)part.Index.Value, (ulong)part.Term.Value)
+                _snapshotStore.CreateWriter((ulong)part.Index.Value, (ulong)part.Term.Value)
             );
             state = _incomingSnapshot.WritePart(part);
             _incomingSnapshot = state is null ? _incomingSnapshot : null;
@@ -311,7 +313,7 @@ public sealed class MemberStorage : IDisposable
         DiscardIncomingSnapshot();
         CloseSnapshot();
         _scrubEnumerator?.Dispose();
-        _log.Dispose();
+        _wal.Dispose();
     }
 
     private void DiscardIncomingSnapshot()
@@ -321,12 +323,12 @@ public sealed class MemberStorage : IDisposable
     }
 
     private static SnapshotPart CreateSnapshotPart(SnapshotInfo snapshot, long offset, ReadOnlyMemory<byte> bytes) =>
-        new(new LogIndex((long)snapshot.Index), new Term((long)snapshot.Term), offset, snapshot.Length, bytes);
+        new(new LogIndex((long)snapshot.Index), new Term((long)snapshot.Term), offset, snapshot.StateBytes, bytes);
 
     /// <summary>The state of the newest snapshot, or that of the beginning.</summary>
     private OrdoState LoadStateFromSnapshot()
     {
-        using var reader = _snapshots.TryOpenLatest();
+        using var reader = _snapshotStore.TryOpenLatest();
         if (reader is null)
         {
             return new OrdoState();
@@ -334,7 +336,7 @@ public sealed class MemberStorage : IDisposable
 
         var loader = new StateSnapshotLoader();
         var bytes = new byte[_snapshotPartBytes];
-        for (var offset = 0L; offset < reader.Info.Length; )
+        for (var offset = 0L; offset < reader.Info.StateBytes; )
         {
             var count = reader.Read(offset, bytes);
             loader.AppendChunk(bytes.AsSpan(0, count));
@@ -345,11 +347,11 @@ public sealed class MemberStorage : IDisposable
     }
 
     private bool IsCoveredBySnapshot(LogIndex index) =>
-        _snapshots.Latest is { } newest && newest.Index >= (ulong)index.Value;
+        _snapshotStore.Latest is { } newest && newest.Index >= (ulong)index.Value;
 
     private void TrackLastRecord(ulong segmentGeneration, LogRecord record)
     {
-        var last = record.Batch.PrevLogIndex + record.Batch.Entries.Length;
+        var last = record.PersistBatch.PrevLogIndex + record.PersistBatch.Entries.Length;
         if (_currentSegment.SegmentGeneration != 0 && _currentSegment.SegmentGeneration != segmentGeneration)
         {
             _closedSegments.Enqueue(_currentSegment);

@@ -4,8 +4,8 @@ using Ordo.StateMachine;
 namespace Ordo.Replication;
 
 /// <summary>What somebody wants changed about who takes part.</summary>
-/// <param name="Member">The number of the member that is meant.</param>
-public abstract record MembershipChange(int Member)
+/// <param name="MemberNumber">The number of the member that is meant.</param>
+public abstract record MembershipChange(int MemberNumber)
 {
     /// <summary>
     /// A member that has just been started joins, with a vote once it has caught up, or as a learner for good.
@@ -14,13 +14,13 @@ public abstract record MembershipChange(int Member)
         : MembershipChange(NewMemberHandshake.From.Value);
 
     /// <summary>A learner gets a vote.</summary>
-    public sealed record PromoteLearner(int Member) : MembershipChange(Member);
+    public sealed record PromoteLearner(int MemberNumber) : MembershipChange(MemberNumber);
 
     /// <summary>The cluster goes on without a member.</summary>
-    public sealed record RemoveMember(int Member) : MembershipChange(Member);
+    public sealed record RemoveMember(int MemberNumber) : MembershipChange(MemberNumber);
 
     /// <summary>The directory of a member is lost: it is awaited with a new one.</summary>
-    public sealed record ReplaceMember(int Member) : MembershipChange(Member);
+    public sealed record ReplaceMember(int MemberNumber) : MembershipChange(MemberNumber);
 }
 
 /// <summary>
@@ -43,8 +43,8 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
         "Another member leads now, and may or may not have made the change. See 'ordo cluster status'.";
 
     private readonly Dictionary<int, (Handshake Handshake, Instant ReceivedAt)> _handshakes = [];
-    private readonly Dictionary<MemberId, Instant> _lastSeenAt = [];
-    private readonly Dictionary<MemberId, int> _featureLevels = [];
+    private readonly Dictionary<MemberId, Instant> _lastSeenAtByMember = [];
+    private readonly Dictionary<MemberId, int> _featureLevelByMember = [];
     private ICommandCallback? _pendingChangeCallback;
     private long _proposedConfigurationVersion; // The version of the last roster that this leader put into the log.
 
@@ -58,14 +58,14 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
         _handshakes[handshake.From.Value] = (handshake, now);
         if (handshake.Configuration is not null)
         {
-            _featureLevels[handshake.From] = handshake.MaxFeatureLevel;
+            _featureLevelByMember[handshake.From] = handshake.MaxFeatureLevel;
         }
     }
 
-    public void RecordActivity(MemberId member, Instant now) => _lastSeenAt[member] = now;
+    public void RecordActivity(MemberId member, Instant now) => _lastSeenAtByMember[member] = now;
 
     /// <summary>A member's connection is closed: most likely its process has ended.</summary>
-    public void OnPeerDisconnected(MemberId member) => _lastSeenAt.Remove(member);
+    public void OnPeerDisconnected(MemberId member) => _lastSeenAtByMember.Remove(member);
 
     /// <summary>The members besides this one that do not know a feature level, or have not been seen.</summary>
     public IEnumerable<(MemberId Member, bool IsSeen)> GetMembersBelowFeatureLevel(int level, int assumedLevel = 0) =>
@@ -73,9 +73,9 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
             .Members.Where(entry =>
                 !entry.IsWaitingToJoin
                 && entry.Id != self
-                && _featureLevels.GetValueOrDefault(entry.Id, assumedLevel) < level
+                && _featureLevelByMember.GetValueOrDefault(entry.Id, assumedLevel) < level
             )
-            .Select(entry => (entry.Id, _featureLevels.ContainsKey(entry.Id)));
+            .Select(entry => (entry.Id, _featureLevelByMember.ContainsKey(entry.Id)));
 
     /// <summary>Somebody asks for a change, and hears when it is in force, or why it cannot be.</summary>
     public void HandleChangeRequest(
@@ -181,7 +181,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
             if (
                 handshake is { IsCorrupt: true }
                 && handshake.DirectoryId == entry.DirectoryId
-                && PlanReplace(entry) is var replaced
+                && PlanReplaceMember(entry) is var replaced
                 && CanReplaceAutomatically(replaced, log, level, now)
             )
             {
@@ -243,7 +243,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
         && ValidateConfiguration(replaced, level, now) is null;
 
     /// <summary>The roster without the directory of a member, for which another one is awaited.</summary>
-    private ClusterConfiguration PlanReplace(MemberEntry entry) =>
+    private ClusterConfiguration PlanReplaceMember(MemberEntry entry) =>
         Configuration.WithMember(
             entry with
             {
@@ -266,7 +266,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
     /// <summary>
     /// The roster that a change makes, or null when it is so already; or one line that says why it cannot be.
     /// </summary>
-    private (ClusterConfiguration? PlanChange, string? Error) PlanChange(
+    private (ClusterConfiguration? NextConfiguration, string? Error) PlanChange(
         MembershipChange change,
         ReplicatedLog log,
         int level,
@@ -275,10 +275,10 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
     {
         if (change is MembershipChange.AddMember add)
         {
-            return PlanAdd(add.NewMemberHandshake, add.IsLearner, level);
+            return PlanAddMember(add.NewMemberHandshake, add.IsLearner, level);
         }
 
-        var number = change.Member;
+        var number = change.MemberNumber;
         if (Configuration[number] is not { } entry)
         {
             return (
@@ -312,14 +312,18 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
                 null,
                 $"Member {number} has the only vote: nobody else can say what it had."
             ),
-            _ => (PlanReplace(entry), null),
+            _ => (PlanReplaceMember(entry), null),
         };
     }
 
     /// <summary>A life that no member has had, also none that was removed long ago.</summary>
     private MemberId CreateNextGenerationId(int number) => new(number, (int)Configuration.Version + 1);
 
-    private (ClusterConfiguration? PlanChange, string? Error) PlanAdd(Handshake newMember, bool isLearner, int level)
+    private (ClusterConfiguration? NextConfiguration, string? Error) PlanAddMember(
+        Handshake newMember,
+        bool isLearner,
+        int level
+    )
     {
         var number = newMember.From.Value;
         if (Configuration.FindByDirectoryId(newMember.DirectoryId) is not null)
@@ -398,5 +402,5 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
     }
 
     private bool IsMemberAlive(MemberId member, Instant now) =>
-        _lastSeenAt.TryGetValue(member, out var lastSeenAt) && now - lastSeenAt < LivenessTimeout;
+        _lastSeenAtByMember.TryGetValue(member, out var lastSeenAt) && now - lastSeenAt < LivenessTimeout;
 }

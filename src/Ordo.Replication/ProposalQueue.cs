@@ -10,15 +10,15 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
 {
     private readonly Queue<SubmitInput> _unnumberedCommands = new();
     private readonly List<Proposal> _numberedProposals = [];
-    private readonly ByteWriter _writer = new(4096);
+    private readonly ByteWriter _commandBuffer = new(4096);
     private readonly List<int> _commandEndOffsets = [];
     private readonly Dictionary<Principal, (int Count, long Bytes)> _usageByUser = [];
 
-    private int _head;
+    private int _firstPendingProposalIndex;
     private ulong _nextCommandNumber = 1;
     private ulong _lastSentCommandNumber;
-    private long _numberedBytes;
-    private long _unnumberedBytes;
+    private long _numberedCommandBytes;
+    private long _unnumberedCommandBytes;
     private Instant _nextDeadline = Instant.DistantFuture;
     private Instant _lastProgressAt = Instant.DistantPast;
     private string? _rejectionReason;
@@ -31,7 +31,7 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
         public bool IsAbandoned { get; set; }
     }
 
-    public int Count => _unnumberedCommands.Count + _numberedProposals.Count - _head;
+    public int Count => _unnumberedCommands.Count + _numberedProposals.Count - _firstPendingProposalIndex;
 
     /// <summary>How many commands have no number yet.</summary>
     public int UnnumberedCount => _unnumberedCommands.Count;
@@ -41,24 +41,32 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
     /// </summary>
     public bool HasUnsent =>
         _unnumberedCommands.Count > 0
-        || (_head < _numberedProposals.Count && _lastSentCommandNumber < _numberedProposals[^1].CommandNumber);
+        || (
+            _firstPendingProposalIndex < _numberedProposals.Count
+            && _lastSentCommandNumber < _numberedProposals[^1].CommandNumber
+        );
 
     private ulong FirstPendingCommandNumber =>
-        _head < _numberedProposals.Count ? _numberedProposals[_head].CommandNumber : _nextCommandNumber;
+        _firstPendingProposalIndex < _numberedProposals.Count
+            ? _numberedProposals[_firstPendingProposalIndex].CommandNumber
+            : _nextCommandNumber;
 
     public Instant NextTimeoutAt =>
-        _head < _numberedProposals.Count
+        _firstPendingProposalIndex < _numberedProposals.Count
             ? Instant.Min(_nextDeadline, _lastProgressAt + options.ResendTimeout)
             : _nextDeadline;
 
     public Failure? Add(SubmitInput input)
     {
-        if (_rejectionReason is { } reason && _head < _numberedProposals.Count)
+        if (_rejectionReason is { } reason && _firstPendingProposalIndex < _numberedProposals.Count)
         {
             return new Failure(FailureKind.Unavailable, reason);
         }
 
-        if (Count >= options.MaxPendingCommands || _numberedBytes + _unnumberedBytes > options.MaxPendingBytes)
+        if (
+            Count >= options.MaxPendingCommands
+            || _numberedCommandBytes + _unnumberedCommandBytes > options.MaxPendingCommandBytes
+        )
         {
             return new Failure(
                 FailureKind.Unavailable,
@@ -70,7 +78,7 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
         if (input.Principal.IsUser)
         {
             var (count, bytes) = _usageByUser.GetValueOrDefault(input.Principal);
-            if (count > options.MaxPendingCommands / 2 || bytes > options.MaxPendingBytes / 2)
+            if (count > options.MaxPendingCommands / 2 || bytes > options.MaxPendingCommandBytes / 2)
             {
                 return new Failure(
                     FailureKind.Unavailable,
@@ -82,7 +90,7 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
         }
 
         _unnumberedCommands.Enqueue(input);
-        _unnumberedBytes += input.Command.PayloadBytes;
+        _unnumberedCommandBytes += input.Command.PayloadBytes;
         _nextDeadline = Instant.Min(_nextDeadline, input.Deadline);
         return null;
     }
@@ -97,24 +105,24 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
             return;
         }
 
-        _writer.Clear();
+        _commandBuffer.Clear();
         _commandEndOffsets.Clear();
         var first = _nextCommandNumber;
         foreach (var input in _unnumberedCommands)
         {
             CommandCodec.Encode(
-                _writer,
+                _commandBuffer,
                 new Origin(self, incarnation, _nextCommandNumber++),
                 timeMs: 0,
-                input.Session,
+                input.SessionRequestId,
                 input.Command,
                 unixMs,
                 input.Principal
             ); // The time is the leader's to say.
-            _commandEndOffsets.Add(_writer.Length);
+            _commandEndOffsets.Add(_commandBuffer.Length);
         }
 
-        ReadOnlyMemory<byte> bytes = _writer.ToArray();
+        ReadOnlyMemory<byte> bytes = _commandBuffer.ToArray();
         var start = 0;
         for (var i = 0; i < _commandEndOffsets.Count; i++)
         {
@@ -124,8 +132,8 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
             start = _commandEndOffsets[i];
         }
 
-        _numberedBytes += bytes.Length;
-        _unnumberedBytes = 0;
+        _numberedCommandBytes += bytes.Length;
+        _unnumberedCommandBytes = 0;
     }
 
     /// <summary>
@@ -134,7 +142,7 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
     public ForwardedCommands? TakeUnsentBatch(Instant now)
     {
         var index =
-            _head
+            _firstPendingProposalIndex
             + (
                 _lastSentCommandNumber >= FirstPendingCommandNumber
                     ? (int)(_lastSentCommandNumber + 1 - FirstPendingCommandNumber)
@@ -192,7 +200,7 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
 
     public void CompleteCommand(ulong number, in CommandResult result, Instant now, MemberEffects effects)
     {
-        if (number != FirstPendingCommandNumber || _head >= _numberedProposals.Count)
+        if (number != FirstPendingCommandNumber || _firstPendingProposalIndex >= _numberedProposals.Count)
         {
             throw new MemberInvariantException(
                 $"Command {number} of this member was applied, {FirstPendingCommandNumber} was next."
@@ -211,10 +219,10 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
     /// <summary>An installed snapshot covers some commands: what it cannot answer is unknown (PROMISES 12).</summary>
     public void CompleteFromSnapshot(OrdoState state, MemberEffects effects)
     {
-        var (appliedIncarnation, appliedNumber) = state.GetLastAppliedCommand(self);
+        var (appliedIncarnation, appliedNumber) = state.GetLastAppliedCommandId(self);
         while (
             appliedIncarnation == incarnation
-            && _head < _numberedProposals.Count
+            && _firstPendingProposalIndex < _numberedProposals.Count
             && FirstPendingCommandNumber <= appliedNumber
         )
         {
@@ -226,7 +234,7 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
 
             if (
                 state.TryFindStoredResult(
-                    covered.Input.Session,
+                    covered.Input.SessionRequestId,
                     covered.Input.Command,
                     covered.Input.Principal,
                     out var result
@@ -253,7 +261,7 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
     /// <summary>Lets deadlines pass, and sends again what made no progress.</summary>
     public void CheckTimeouts(Instant now, MemberEffects effects)
     {
-        if (_head < _numberedProposals.Count && now >= _lastProgressAt + options.ResendTimeout)
+        if (_firstPendingProposalIndex < _numberedProposals.Count && now >= _lastProgressAt + options.ResendTimeout)
         {
             _lastSentCommandNumber = FirstPendingCommandNumber - 1;
             _lastProgressAt = now;
@@ -272,7 +280,9 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
     /// <summary>Nobody waits here any more: what never left is not done, what left is unknown.</summary>
     public void FailAll(string reason, MemberEffects effects)
     {
-        foreach (var proposal in _numberedProposals.Skip(_head).Where(proposal => !proposal.IsAbandoned))
+        foreach (
+            var proposal in _numberedProposals.Skip(_firstPendingProposalIndex).Where(proposal => !proposal.IsAbandoned)
+        )
         {
             proposal.IsAbandoned = true;
             effects.CommandFailures.Add(
@@ -293,12 +303,12 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
         }
 
         _unnumberedCommands.Clear();
-        _unnumberedBytes = 0;
+        _unnumberedCommandBytes = 0;
     }
 
     private void ExpireNumberedProposals(Instant now, MemberEffects effects)
     {
-        for (var index = _head; index < _numberedProposals.Count; index++)
+        for (var index = _firstPendingProposalIndex; index < _numberedProposals.Count; index++)
         {
             var proposal = _numberedProposals[index];
             if (proposal.IsAbandoned)
@@ -337,7 +347,7 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
                 continue;
             }
 
-            _unnumberedBytes -= input.Command.PayloadBytes;
+            _unnumberedCommandBytes -= input.Command.PayloadBytes;
             DecrementUserUsage(input);
             effects.CommandFailures.Add(
                 (
@@ -362,18 +372,18 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
 
     private Proposal RemoveFirst()
     {
-        var first = _numberedProposals[_head++];
-        _numberedBytes -= first.EncodedCommand.Length;
+        var first = _numberedProposals[_firstPendingProposalIndex++];
+        _numberedCommandBytes -= first.EncodedCommand.Length;
         DecrementUserUsage(first.Input);
-        if (_head == _numberedProposals.Count)
+        if (_firstPendingProposalIndex == _numberedProposals.Count)
         {
             _numberedProposals.Clear();
-            _head = 0;
+            _firstPendingProposalIndex = 0;
         }
-        else if (_head >= 1024 && _head * 2 > _numberedProposals.Count)
+        else if (_firstPendingProposalIndex >= 1024 && _firstPendingProposalIndex * 2 > _numberedProposals.Count)
         {
-            _numberedProposals.RemoveRange(0, _head);
-            _head = 0;
+            _numberedProposals.RemoveRange(0, _firstPendingProposalIndex);
+            _firstPendingProposalIndex = 0;
         }
 
         return first;

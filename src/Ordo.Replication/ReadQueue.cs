@@ -57,9 +57,9 @@ internal sealed class ReadQueue(ulong incarnation, MemberOptions options)
         raft.RequestReadBarrier(_lastBarrierId);
     }
 
-    public void OnBarrierConfirmed(long ticket, LogIndex index)
+    public void OnBarrierConfirmed(long barrierId, LogIndex index)
     {
-        if (RemoveInFlightBatch(ticket) is not { } batch)
+        if (RemoveInFlightBatch(barrierId) is not { } batch)
         {
             return;
         }
@@ -71,9 +71,9 @@ internal sealed class ReadQueue(ulong incarnation, MemberOptions options)
     }
 
     /// <summary>A barrier will never hold: its reads join the next one.</summary>
-    public void OnBarrierFailed(long ticket)
+    public void OnBarrierFailed(long barrierId)
     {
-        if (RemoveInFlightBatch(ticket) is { } batch)
+        if (RemoveInFlightBatch(barrierId) is { } batch)
         {
             _waitingReads.AddRange(batch.Reads);
         }
@@ -161,9 +161,9 @@ internal sealed class ReadQueue(ulong incarnation, MemberOptions options)
         return true;
     }
 
-    private ReadBatch? RemoveInFlightBatch(long ticket)
+    private ReadBatch? RemoveInFlightBatch(long barrierId)
     {
-        var index = _inFlightBatches.FindIndex(batch => batch.BarrierId == ticket);
+        var index = _inFlightBatches.FindIndex(batch => batch.BarrierId == barrierId);
         if (index < 0)
         {
             return null;

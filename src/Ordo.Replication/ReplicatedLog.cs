@@ -38,28 +38,28 @@ internal sealed class ReplicatedLog
     private readonly ClusterClock _clusterClock;
     private readonly List<(MemberId From, ForwardedCommands Commands)> _bufferedForwards = [];
 
-    private GroupCommit _groupCommit;
+    private GroupCommitPolicy _groupCommitPolicy;
     private StepTime _stepTime;
     private bool _hasFreeSpace = true;
     private Instant _flushStartedAt = Instant.DistantFuture;
-    private bool _isBatching;
+    private bool _isWaitingForGroupCommit;
     private (Term Term, MemberId Leader) _lastKnownLeader;
 
     public ReplicatedLog(MemberOptions options, RecoveredState recovered, ulong seed, StepTime start)
     {
-        (_self, _incarnation) = (options.Raft.Self, recovered.IncarnationRecord.Incarnation);
+        (_self, _incarnation) = (options.RaftOptions.Self, recovered.IncarnationRecord.Incarnation);
         _stepTime = start;
         _clusterClock = new ClusterClock(
             _self,
-            recovered.Metadata.ClusterTime,
+            recovered.Metadata.ClusterTimeCheckpoint,
             start,
-            options.InitialConfiguration.HasClusterName
+            options.InitialConfiguration.IsNamedCluster
         );
-        Raft = new RaftMachine(options.Raft, recovered.RaftState, seed, Now);
+        Raft = new RaftMachine(options.RaftOptions, recovered.RaftState, seed, Now);
         _proposalQueue = new ProposalQueue(_self.WithoutGeneration, _incarnation, options);
         _readQueue = new ReadQueue(_incarnation, options);
-        _groupCommit = new GroupCommit(Now);
-        _diskStallTimeout = 2 * options.Raft.ElectionTimeoutMax;
+        _groupCommitPolicy = new GroupCommitPolicy(Now);
+        _diskStallTimeout = 2 * options.RaftOptions.ElectionTimeoutMax;
     }
 
     /// <summary>For views and checkers; nobody else drives it.</summary>
@@ -79,7 +79,7 @@ internal sealed class ReplicatedLog
     public bool HasFreeSpace => _hasFreeSpace;
 
     /// <summary>Counts the leaders that this member has followed or been.</summary>
-    public long LeaderChanges { get; private set; }
+    public long LeaderChangeCount { get; private set; }
 
     /// <summary>
     /// Whether others wait to hear how this member stands: it leads since now, follows somebody else, or knows the age.
@@ -90,7 +90,7 @@ internal sealed class ReplicatedLog
     public bool IsIdle => _proposalQueue.Count == 0 && _readQueue.Count == 0 && (!IsLeader || IsOnlyVoter);
 
     /// <summary>Whether nothing new is delivered: other members have the news.</summary>
-    public bool IsIsolated => Raft.Leader.IsNone || !_hasFreeSpace || IsDiskStalled;
+    public bool IsCutOffFromUpdates => Raft.Leader.IsNone || !_hasFreeSpace || IsDiskStalled;
 
     /// <summary>
     /// Whether a flush takes so long that another leader is at work by now: clients are better off there (PROMISES 9a).
@@ -166,7 +166,7 @@ internal sealed class ReplicatedLog
     public void HandlePeerStatus(MemberId from, MemberStatus status) =>
         _clusterClock.HandleReport(
             from,
-            status.ClusterTime,
+            status.ClusterTimeReport,
             isFromLeader: from == Raft.Leader && status.Role == ConsensusRole.Leader,
             _stepTime
         );
@@ -213,7 +213,7 @@ internal sealed class ReplicatedLog
     }
 
     /// <summary>Sends on what gathered: commands to the log or to the leader, and reads behind a barrier.</summary>
-    public void DispatchPending(OrdoState state, MemberEffects effects)
+    public void DispatchPendingRequests(OrdoState state, MemberEffects effects)
     {
         UpdateClusterTime(state);
         BatchForwardedCommands(effects);
@@ -226,14 +226,14 @@ internal sealed class ReplicatedLog
     public RaftEffects CollectEffects(MemberEffects effects, ref MemberMetadata metadata)
     {
         var raftEffects = Raft.CollectEffects(diskIdle: true);
-        foreach (var (to, message) in raftEffects.Messages)
+        foreach (var (to, message) in raftEffects.MessagesToSend)
         {
             effects.MessagesToSend.Add((to, message));
         }
 
         if (raftEffects.BatchToPersist is { } batch)
         {
-            metadata = metadata.WithClusterTime(_clusterClock.UpdateCheckpoint(_stepTime));
+            metadata = metadata.WithClusterTimeCheckpoint(_clusterClock.UpdateCheckpoint(_stepTime));
             effects.RecordToPersist = new LogRecord(batch, _incarnation, metadata);
             _flushStartedAt = Now;
         }
@@ -250,7 +250,7 @@ internal sealed class ReplicatedLog
         if (IsLeader && term == Raft.Term)
         {
             _commandAdmission.StartAdmitting(term, state);
-            _groupCommit = new GroupCommit(Now);
+            _groupCommitPolicy = new GroupCommitPolicy(Now);
             UpdateClusterTime(state);
         }
     }
@@ -277,14 +277,14 @@ internal sealed class ReplicatedLog
     /// <summary>Everything that was delivered is applied: reads behind it run.</summary>
     public void CompleteReads(RaftEffects raftEffects, LogIndex appliedIndex, MemberEffects effects)
     {
-        foreach (var (ticket, index) in raftEffects.CompletedReadBarriers)
+        foreach (var (barrierId, index) in raftEffects.CompletedReadBarriers)
         {
-            _readQueue.OnBarrierConfirmed(ticket, index);
+            _readQueue.OnBarrierConfirmed(barrierId, index);
         }
 
-        foreach (var ticket in raftEffects.FailedReadBarriers)
+        foreach (var barrierId in raftEffects.FailedReadBarriers)
         {
-            _readQueue.OnBarrierFailed(ticket);
+            _readQueue.OnBarrierFailed(barrierId);
         }
 
         _readQueue.OnApplied(appliedIndex, effects);
@@ -320,7 +320,7 @@ internal sealed class ReplicatedLog
         }
 
         var wasKnown = _clusterClock.QuorumTimeMs > 0;
-        _clusterClock.UpdateQuorumTime(state.TimeMs, Raft.Voters, _stepTime);
+        _clusterClock.UpdateQuorumTime(state.ClusterTimeMs, Raft.Voters, _stepTime);
         ShouldSendStatus |= !wasKnown && _clusterClock.QuorumTimeMs > 0; // The others take it over at once, whatever their clocks showed when they started.
     }
 
@@ -341,7 +341,7 @@ internal sealed class ReplicatedLog
     /// <summary>Decides whether commands go to the log in this turn, and lets those of the other members go.</summary>
     private void BatchForwardedCommands(MemberEffects effects)
     {
-        _isBatching = false;
+        _isWaitingForGroupCommit = false;
         if (!IsReadyLeader)
         {
             return;
@@ -355,14 +355,14 @@ internal sealed class ReplicatedLog
 
         if (!CanAcceptCommands || _bufferedForwards.Count >= MaxBufferedForwards)
         {
-            _groupCommit = new GroupCommit(Now); // They are refused, or too many to wait: nobody is held, and the callers are counted anew.
+            _groupCommitPolicy = new GroupCommitPolicy(Now); // They are refused, or too many to wait: nobody is held, and the callers are counted anew.
         }
         else
         {
-            _isBatching = _groupCommit.ShouldWait(Now, Raft.LastIndex - Raft.CommitIndex, waiting);
+            _isWaitingForGroupCommit = _groupCommitPolicy.ShouldWait(Now, Raft.LastIndex - Raft.CommitIndex, waiting);
         }
 
-        if (_isBatching)
+        if (_isWaitingForGroupCommit)
         {
             return;
         }
@@ -401,7 +401,7 @@ internal sealed class ReplicatedLog
             _lastKnownLeader = (Raft.Term, leader);
             _proposalQueue.ResendAll();
             _clusterClock.OnLeaderChanged();
-            LeaderChanges++;
+            LeaderChangeCount++;
             ShouldSendStatus = true; // The new leader waits to hear how old the cluster is.
         }
 
@@ -421,7 +421,7 @@ internal sealed class ReplicatedLog
 
     private void ProposeLocalCommands()
     {
-        if (_isBatching || !CanAcceptCommands)
+        if (_isWaitingForGroupCommit || !CanAcceptCommands)
         {
             return;
         }
@@ -450,12 +450,12 @@ internal sealed class ReplicatedLog
     {
         var canSend = !IsLeader && !Raft.Leader.IsNone && _proposalQueue.HasUnsent;
         var canSubmit = CanAcceptCommands && _proposalQueue.UnnumberedCount + _bufferedForwards.Count > 0;
-        if (canSend || (canSubmit && !_isBatching) || _readQueue.CanRequestBarrier(Raft))
+        if (canSend || (canSubmit && !_isWaitingForGroupCommit) || _readQueue.CanRequestBarrier(Raft))
         {
             return Now;
         }
 
         var timer = Instant.Min(Raft.NextTickAt, Instant.Min(_proposalQueue.NextTimeoutAt, _readQueue.NextTimeoutAt));
-        return _isBatching ? Instant.Min(timer, _groupCommit.Deadline) : timer;
+        return _isWaitingForGroupCommit ? Instant.Min(timer, _groupCommitPolicy.BatchDeadline) : timer;
     }
 }

@@ -14,7 +14,7 @@ internal sealed class StateHashChecker
 {
     private static readonly LogIndex NoPendingCheck = new(long.MaxValue);
 
-    private readonly Dictionary<MemberId, (LogIndex AppliedIndex, StateHash Hash)> _pendingHashes = [];
+    private readonly Dictionary<MemberId, (LogIndex AppliedIndex, StateHash Hash)> _pendingPeerHashes = [];
     private readonly HashSet<MemberId> _matchingPeers = [];
     private readonly HashSet<MemberId> _mismatchingPeers = [];
     private LogIndex _nextCheckIndex = NoPendingCheck;
@@ -26,7 +26,7 @@ internal sealed class StateHashChecker
     {
         if (peerIndex > localIndex)
         {
-            _pendingHashes[from] = (peerIndex, hash);
+            _pendingPeerHashes[from] = (peerIndex, hash);
             _nextCheckIndex = LogIndex.Min(_nextCheckIndex, peerIndex);
         }
         else if (peerIndex == localIndex)
@@ -38,7 +38,7 @@ internal sealed class StateHashChecker
     /// <summary>Another member has ended: its next life has another state.</summary>
     public void RemovePeer(MemberId member)
     {
-        _pendingHashes.Remove(member);
+        _pendingPeerHashes.Remove(member);
         _matchingPeers.Remove(member);
         _mismatchingPeers.Remove(member);
     }
@@ -51,7 +51,7 @@ internal sealed class StateHashChecker
         }
 
         _nextCheckIndex = NoPendingCheck;
-        foreach (var (from, (peerIndex, hash)) in _pendingHashes)
+        foreach (var (from, (peerIndex, hash)) in _pendingPeerHashes)
         {
             if (peerIndex > localIndex)
             {
@@ -59,7 +59,7 @@ internal sealed class StateHashChecker
                 continue;
             }
 
-            _pendingHashes.Remove(from);
+            _pendingPeerHashes.Remove(from);
             if (peerIndex == localIndex)
             {
                 CompareHash(from, hash, localIndex, state);

@@ -20,8 +20,8 @@ internal sealed partial class ConnectionLimits : IDisposable
     private const int MinPendingConnections = 64; // A port with few connections takes a burst of new ones, which say nothing for a moment.
 
     private static readonly Lock MemberCountLock = new();
-    private static int _memberCount;
-    private static volatile int _peakMemberCount = 1; // The most members at once so far: one that starts again finds its part as it was.
+    private static int _inProcessMemberCount;
+    private static volatile int _peakInProcessMemberCount = 1; // The most members at once so far: one that starts again finds its part as it was.
     private bool _isDisposed;
 
     public ConnectionLimits(OrdoMemberOptions options, ILoggerFactory loggerFactory, FileDescriptorBudget budget)
@@ -57,13 +57,13 @@ internal sealed partial class ConnectionLimits : IDisposable
         );
         PeerLimiter = new ConnectionLimiter(
             "peer",
-            () => Math.Min(MaxPeerConnections, budget.GetMaxPeerConnections(_peakMemberCount)),
+            () => Math.Min(MaxPeerConnections, budget.GetMaxPeerConnections(_peakInProcessMemberCount)),
             "Only members should reach it.",
             log,
             TimeProvider.System
         );
 
-        int GetMaxApiConnections() => Math.Min(maxConnections, budget.GetMaxApiConnections(_peakMemberCount));
+        int GetMaxApiConnections() => Math.Min(maxConnections, budget.GetMaxApiConnections(_peakInProcessMemberCount));
     }
 
     public long RejectedCount =>
@@ -82,7 +82,7 @@ internal sealed partial class ConnectionLimits : IDisposable
     {
         lock (MemberCountLock)
         {
-            _memberCount -= _isDisposed ? 0 : 1;
+            _inProcessMemberCount -= _isDisposed ? 0 : 1;
             _isDisposed = true;
         }
     }
@@ -92,9 +92,9 @@ internal sealed partial class ConnectionLimits : IDisposable
     {
         lock (MemberCountLock)
         {
-            _memberCount++;
-            _peakMemberCount = Math.Max(_peakMemberCount, _memberCount);
-            return _memberCount == 1;
+            _inProcessMemberCount++;
+            _peakInProcessMemberCount = Math.Max(_peakInProcessMemberCount, _inProcessMemberCount);
+            return _inProcessMemberCount == 1;
         }
     }
 

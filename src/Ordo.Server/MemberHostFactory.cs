@@ -34,12 +34,14 @@ internal static class MemberHostFactory
             SelfId = options.MemberId,
             Members = [.. options.Members.Select(ToConfiguredMember)],
             DataDirectory = options.DataDirectory,
-            Bootstrap = options.Bootstrap,
+            AllowsBootstrap = options.Bootstrap,
             ClusterName = options.ClusterName,
             HasFirstAdmin = options.FirstAdminToken.Length > 0,
             SettingPrefix = options.SettingPrefix,
             BackendFactory =
-                options.Backend == "etcd" ? EtcdBackend.CreateFactory(options.Etcd, options.Bootstrap) : null,
+                options.LogBackendName == "etcd"
+                    ? EtcdBackend.CreateFactory(options.EtcdOptions, options.Bootstrap)
+                    : null,
             CertificateProvider = options.Certificate is { HasCa: true } certificate ? () => certificate.Current : null,
         };
 

@@ -188,7 +188,7 @@ internal sealed class MemberWebHost(
         new QuotaEndpoint(frontEnd).Map(app);
         new BackupEndpoint(frontEnd).Map(app);
         new RegisterEndpoints(frontEnd).Map(app);
-        new FenceReleaseEndpoints(frontEnd).Map(app);
+        new RestoreFenceEndpoints(frontEnd).Map(app);
         new HealthEndpoints(frontEnd).Map(app);
         MetricsEndpoint.Map(app);
         StatusPage.MapEndpoints(app);

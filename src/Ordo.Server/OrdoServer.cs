@@ -12,22 +12,22 @@ namespace Ordo.Server;
 /// </summary>
 internal sealed class OrdoServer : IAsyncDisposable
 {
-    private readonly MemberHost _host;
+    private readonly MemberHost _memberHost;
     private readonly MemberWebHost _webHost;
     private readonly string _firstAdminToken;
 
     private OrdoServer(MemberHost host, MemberWebHost webHost, string firstAdminToken) =>
-        (_host, _webHost, _firstAdminToken) = (host, webHost, firstAdminToken);
+        (_memberHost, _webHost, _firstAdminToken) = (host, webHost, firstAdminToken);
 
     /// <summary>
     /// Completes when the member takes requests, though a leader may be unknown still; never, if it ends before.
     /// </summary>
-    public Task Started => _host.Started;
+    public Task Started => _memberHost.Started;
 
     /// <summary>
     /// Completes when the member has stopped: with null when it was asked to, else with one line that says why.
     /// </summary>
-    public Task<string?> Stopped => _host.Stopped;
+    public Task<string?> Stopped => _memberHost.Stopped;
 
     /// <summary>
     /// Opens the member's directory and prepares the ports; nothing listens before <see cref="StartAsync"/>.
@@ -46,7 +46,7 @@ internal sealed class OrdoServer : IAsyncDisposable
     )
     {
         var address = KestrelSetup.ResolveListenAddress(options);
-        options = options with { Certificate = ServerCertificate.Load(options.Tls, loggerFactory) };
+        options = options with { Certificate = ServerCertificate.Load(options.TlsFiles, loggerFactory) };
         var host = MemberHostFactory.Open(options, loggerFactory);
         try
         {
@@ -71,7 +71,7 @@ internal sealed class OrdoServer : IAsyncDisposable
     }
 
     /// <summary>The member behind the ports, for tests.</summary>
-    internal MemberHost Host => _host;
+    internal MemberHost MemberHost => _memberHost;
 
     /// <summary>The services of the host, for tests.</summary>
     internal IServiceProvider Services => _webHost.Services;
@@ -83,8 +83,8 @@ internal sealed class OrdoServer : IAsyncDisposable
     public async Task StartAsync(CancellationToken cancellation = default)
     {
         await _webHost.StartAsync(cancellation);
-        _host.Start();
-        _ = StartupSecurity.ProposeFirstAdminAsync(_host, _firstAdminToken);
+        _memberHost.Start();
+        _ = StartupSecurity.ProposeFirstAdminAsync(_memberHost, _firstAdminToken);
     }
 
     /// <summary>
@@ -93,7 +93,7 @@ internal sealed class OrdoServer : IAsyncDisposable
     public async Task StopAsync()
     {
         _webHost.EndStreamingCalls();
-        await _host.StopAsync();
+        await _memberHost.StopAsync();
         await _webHost.StopAsync();
     }
 
@@ -102,7 +102,7 @@ internal sealed class OrdoServer : IAsyncDisposable
     {
         await StopAsync();
         await _webHost.DisposeAsync();
-        await _host.DisposeAsync();
+        await _memberHost.DisposeAsync();
     }
 }
 

@@ -16,7 +16,7 @@ internal static class ReadinessCheck
     /// <summary>Returns null if a barrier passes and the first admin exists, or else the reason why not.</summary>
     public static async Task<string?> GetNotReadyReasonAsync(MemberHost host)
     {
-        var (timeout, startedAt) = (host.ElectionTimeout, Stopwatch.GetTimestamp());
+        var (timeout, startedAt) = (host.ElectionTimeoutMax, Stopwatch.GetTimestamp());
         var barrier = await host.ReadAsync(_ => true, local: false, timeout);
         if (barrier.Failure is not { } failure)
         {

@@ -15,26 +15,26 @@ internal sealed partial class ServerCertificate
     /// <summary>The pause after a failed reload. Without it, every handshake would parse the files again.</summary>
     internal static readonly TimeSpan ReloadRetryInterval = TimeSpan.FromSeconds(1);
 
-    private readonly TlsFilePaths _files;
+    private readonly TlsFilePaths _filePaths;
     private readonly ILogger _log;
     private readonly TimeProvider _time;
     private readonly Lock _lock = new();
     private string _loadedFilesVersion;
     private string? _failedFilesVersion;
-    private long _failedAt;
-    private MemberCertificates _current;
+    private long _reloadFailedAt;
+    private MemberCertificates _currentCertificates;
 
     private ServerCertificate(TlsFilePaths files, ILogger log, TimeProvider time)
     {
-        (_files, _log, _time) = (files, log, time);
+        (_filePaths, _log, _time) = (files, log, time);
 
         // The version comes first, so that a change during the read causes a reload.
         _loadedFilesVersion = GetFilesVersion(files);
-        _current = LoadCertificates(files, time.GetUtcNow());
+        _currentCertificates = LoadCertificates(files, time.GetUtcNow());
     }
 
     /// <summary>Whether members speak TLS to each other.</summary>
-    public bool HasCa => _files.Ca.Length > 0;
+    public bool HasCa => _filePaths.CaPath.Length > 0;
 
     /// <summary>
     /// The certificates for a new connection. If changed files cannot be loaded, the old certificates stay in use and
@@ -47,15 +47,15 @@ internal sealed partial class ServerCertificate
         {
             lock (_lock)
             {
-                var version = GetFilesVersion(_files);
+                var version = GetFilesVersion(_filePaths);
                 var failedRecently =
-                    version == _failedFilesVersion && _time.GetElapsedTime(_failedAt) < ReloadRetryInterval;
+                    version == _failedFilesVersion && _time.GetElapsedTime(_reloadFailedAt) < ReloadRetryInterval;
                 if (version != _loadedFilesVersion && !failedRecently)
                 {
                     Reload(version);
                 }
 
-                return _current;
+                return _currentCertificates;
             }
         }
     }
@@ -66,7 +66,7 @@ internal sealed partial class ServerCertificate
         ILoggerFactory loggerFactory,
         TimeProvider? time = null
     ) =>
-        files.Certificate.Length == 0
+        files.CertificatePath.Length == 0
             ? null
             : new(files, loggerFactory.CreateLogger<ServerCertificate>(), time ?? TimeProvider.System);
 
@@ -80,9 +80,9 @@ internal sealed partial class ServerCertificate
         try
         {
             // Handshakes in progress may still use the old certificate, so it is left to the garbage collector.
-            _current = LoadCertificates(_files, _time.GetUtcNow());
+            _currentCertificates = LoadCertificates(_filePaths, _time.GetUtcNow());
             (_loadedFilesVersion, _failedFilesVersion) = (version, null);
-            LogReloaded(_files.Certificate);
+            LogReloaded(_filePaths.CertificatePath);
         }
         catch (Exception failure) when (failure is ServerStartException or CryptographicException)
         {
@@ -91,33 +91,33 @@ internal sealed partial class ServerCertificate
                 LogReloadFailed(failure.Message);
             }
 
-            (_failedFilesVersion, _failedAt) = (version, _time.GetTimestamp());
+            (_failedFilesVersion, _reloadFailedAt) = (version, _time.GetTimestamp());
         }
     }
 
     private static MemberCertificates LoadCertificates(TlsFilePaths files, DateTimeOffset now)
     {
-        var certificates = ReadFile(Settings.TlsCertificate, files.Certificate);
-        var key = ReadFile(Settings.TlsKey, files.Key);
+        var certificates = ReadFile(Settings.TlsCertificateFile, files.CertificatePath);
+        var key = ReadFile(Settings.TlsKeyFile, files.KeyPath);
         X509Certificate2Collection chain = [];
         X509Certificate2Collection caCertificates = [];
         X509Certificate2? certificateWithKey = null;
         try
         {
-            ImportPem(chain, Settings.TlsCertificate, files.Certificate, certificates);
+            ImportPem(chain, Settings.TlsCertificateFile, files.CertificatePath, certificates);
             using var leaf = chain[0];
             chain.RemoveAt(0);
             EnsureSupportedKeyType(leaf, files);
             var errorText = key.Contains("ENCRYPTED", StringComparison.Ordinal)
                 ? "no private key without a password"
-                : $"no private key in PEM that belongs to {Settings.TlsCertificate.Key}, '{files.Certificate}'";
-            ParseOrThrow(Settings.TlsKey, files.Key, errorText, () =>
+                : $"no private key in PEM that belongs to {Settings.TlsCertificateFile.Key}, '{files.CertificatePath}'";
+            ParseOrThrow(Settings.TlsKeyFile, files.KeyPath, errorText, () =>
                 certificateWithKey = PemCertificate.Parse(certificates, key)
             );
             EnsureWithinValidityPeriod(leaf, files, now);
-            if (files.Ca.Length > 0)
+            if (files.CaPath.Length > 0)
             {
-                ImportPem(caCertificates, Settings.TlsCa, files.Ca, ReadFile(Settings.TlsCa, files.Ca));
+                ImportPem(caCertificates, Settings.TlsCaFile, files.CaPath, ReadFile(Settings.TlsCaFile, files.CaPath));
             }
 
             return new MemberCertificates(
@@ -148,7 +148,7 @@ internal sealed partial class ServerCertificate
 
     /// <summary>Returns a text that changes whenever one of the files does.</summary>
     private static string GetFilesVersion(TlsFilePaths files) =>
-        $"{GetWriteTime(files.Certificate)} {GetWriteTime(files.Key)} {GetWriteTime(files.Ca)}";
+        $"{GetWriteTime(files.CertificatePath)} {GetWriteTime(files.KeyPath)} {GetWriteTime(files.CaPath)}";
 
     /// <summary>Follows links, because a mounted secret changes by its link. Returns 0 for no file.</summary>
     private static long GetWriteTime(string path)
@@ -177,8 +177,8 @@ internal sealed partial class ServerCertificate
         if (leaf.GetKeyAlgorithm() is ed25519 or ed448)
         {
             throw CreateFileException(
-                Settings.TlsCertificate,
-                files.Certificate,
+                Settings.TlsCertificateFile,
+                files.CertificatePath,
                 "Ed25519 and Ed448 keys are not supported. Use a certificate with an RSA or ECDSA key."
             );
         }
@@ -190,8 +190,8 @@ internal sealed partial class ServerCertificate
         if (now < notBefore || now >= notAfter)
         {
             throw CreateFileException(
-                Settings.TlsCertificate,
-                files.Certificate,
+                Settings.TlsCertificateFile,
+                files.CertificatePath,
                 $"it is valid from {notBefore:u} to {notAfter:u}, and now is {now:u}."
             );
         }

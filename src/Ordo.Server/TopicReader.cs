@@ -16,7 +16,7 @@ internal sealed class TopicReader(
     bool hasRead = false
 )
 {
-    public string Topic => topic;
+    public string TopicName => topic;
 
     /// <summary>Whether a read from the start waits for a topic that does not exist yet.</summary>
     public bool WaitsForTopicCreation { get; init; }

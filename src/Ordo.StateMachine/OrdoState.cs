@@ -30,10 +30,10 @@ public sealed class OrdoState
         Sequences = new SequenceTable(_contentHash, limits, Quotas, _idempotencyKeys);
         Sessions = new SessionTable(_contentHash, limits, Quotas);
         ClusterFeatureLevel = new FeatureLevel(_contentHash);
-        Topics = new TopicTable(_contentHash, limits, Quotas, _idempotencyKeys, ChangedTopics);
-        Access = new AccessTable(_contentHash, Sessions);
+        Topics = new TopicTable(_contentHash, limits, Quotas, _idempotencyKeys, ChangedTopicNames);
+        AccessControl = new AccessTable(_contentHash, Sessions);
         Sequences.Registers = Registers = new RegisterTable(_contentHash, limits, Quotas, _idempotencyKeys, Sequences);
-        _featureModules = [Sequences, Sessions, ClusterFeatureLevel, Topics, Access, Registers, Quotas];
+        _featureModules = [Sequences, Sessions, ClusterFeatureLevel, Topics, AccessControl, Registers, Quotas];
         _contentHash.Add(_applyProgress);
     }
 
@@ -43,7 +43,7 @@ public sealed class OrdoState
     public ulong Position => _applyProgress.Position;
 
     /// <summary>The ordered time: the highest time stamp applied, in unix milliseconds.</summary>
-    public long TimeMs => _applyProgress.TimeMs;
+    public long ClusterTimeMs => _applyProgress.ClusterTimeMs;
 
     public StateHash Hash => new(_contentHash.Value, _applyProgress.ChainHash);
 
@@ -55,7 +55,7 @@ public sealed class OrdoState
 
     public TopicTable Topics { get; }
 
-    public AccessTable Access { get; }
+    public AccessTable AccessControl { get; }
 
     public RegisterTable Registers { get; }
 
@@ -65,7 +65,7 @@ public sealed class OrdoState
     public ReadOnlyMemory<byte> EncodedClusterConfiguration => _clusterConfiguration?.Bytes ?? default;
 
     /// <summary>The names of what commands changed that somebody may wait for; whoever wakes them empties it.</summary>
-    public HashSet<string> ChangedTopics { get; } = [];
+    public HashSet<string> ChangedTopicNames { get; } = [];
 
     /// <summary>How many keys are held, those included that have expired and are not swept yet.</summary>
     public int IdempotencyKeyCount => _idempotencyKeys.Count;
@@ -90,25 +90,26 @@ public sealed class OrdoState
         _commandDeduplication.RecordApplied(command.Header.Origin);
         var context = new CommandContext(
             _applyProgress.Position + 1,
-            Math.Max(_applyProgress.TimeMs, command.Header.TimeMs)
+            Math.Max(_applyProgress.ClusterTimeMs, command.Header.ClusterTimeMs)
         );
-        _idempotencyKeys.RemoveExpired(context.TimeMs);
+        _idempotencyKeys.RemoveExpired(context.ClusterTimeMs);
         foreach (var feature in _featureModules)
         {
-            feature.RemoveExpired(context.TimeMs);
+            feature.RemoveExpired(context.ClusterTimeMs);
         }
 
         var result = AuthorizeAndExecute(command, context);
         _contentHash.Replace(
             ref _applyProgress,
-            new ApplyProgressRow(context.Position, context.TimeMs, ComputeChainHash(result))
+            new ApplyProgressRow(context.Position, context.ClusterTimeMs, ComputeChainHash(result))
         );
         var isNew = result is { Status: CommandStatus.Ok, IsReplayed: false };
         var idCount =
             isNew && command.Kind is CommandKind.NextIds or CommandKind.IssueNumbers
-                ? ((result.LastValue - result.FirstValue) / result.SequenceStep) + 1
+                ? ((result.LastIdOrOffset - result.FirstIdOrOffset) / result.SequenceStep) + 1
                 : 0;
-        var messageCount = isNew && command.Kind == CommandKind.Publish ? result.LastValue - result.FirstValue + 1 : 0;
+        var messageCount =
+            isNew && command.Kind == CommandKind.Publish ? result.LastIdOrOffset - result.FirstIdOrOffset + 1 : 0;
         return new ApplyResult(ApplyOutcome.Applied, command.Header.Origin, result, (int)idCount, (int)messageCount);
     }
 
@@ -123,7 +124,7 @@ public sealed class OrdoState
             ref _applyProgress,
             new ApplyProgressRow(
                 _applyProgress.Position + 1,
-                _applyProgress.TimeMs,
+                _applyProgress.ClusterTimeMs,
                 ComputeChainHash(CommandResult.FromStatus(CommandStatus.Ok))
             )
         );
@@ -144,8 +145,8 @@ public sealed class OrdoState
         _commandDeduplication.Clear();
         Sessions.Clear();
         Topics.RegenerateTopicIds(position - (ulong)Topics.Count, nowMs);
-        Sequences.FenceAll(TimeMs);
-        ClusterFeatureLevel.Raise(FeatureLevel.Restores);
+        Sequences.FenceAllAfterRestore(ClusterTimeMs);
+        ClusterFeatureLevel.Raise(FeatureLevel.BackupRestores);
         SetClusterConfiguration(configuration);
         _contentHash.Replace(ref _applyProgress, _applyProgress with { Position = position });
     }
@@ -156,52 +157,52 @@ public sealed class OrdoState
     /// <remarks>This is not a logged command. Call it only on the state of a backup that is being restored.</remarks>
     /// <param name="name">The user name, or null for all names.</param>
     /// <param name="timeMs">The time of the restore, in Unix milliseconds.</param>
-    public void RevokeCertificates(string? name, long timeMs) => Access.RevokeCertificates(name, timeMs);
+    public void RevokeCertificates(string? name, long timeMs) => AccessControl.RevokeCertificates(name, timeMs);
 
     /// <summary>
     /// Says from where on sequences go on, before the restored cluster begins. One that is refused changes nothing.
     /// </summary>
-    public CommandStatus ReleaseFence(ReleaseFenceCommand release) =>
+    public CommandStatus ReleaseRestoreFence(ReleaseFenceCommand release) =>
         release.LastUsedNumbers.Count > 0
-            ? Registers.ReleaseFence(release, new CommandContext(Position, TimeMs))
-            : Sequences.ReleaseFence(release, new CommandContext(Position, TimeMs));
+            ? Registers.ReleaseRestoreFence(release, new CommandContext(Position, ClusterTimeMs))
+            : Sequences.ReleaseRestoreFence(release, new CommandContext(Position, ClusterTimeMs));
 
     /// <summary>
     /// Finds, by session or key, what a request got whose effect came in a snapshot. False: unknown here (PROMISES 12).
     /// </summary>
     /// <remarks>A principal finds only the responses that it could also get by repeating the request now.</remarks>
     public bool TryFindStoredResult(
-        SessionRequestId? session,
+        SessionRequestId? sessionRequestId,
         Command command,
         Principal principal,
         out CommandResult result
     )
     {
         var (permission, name) = CommandPermissions.GetRequiredPermissionAndTarget(command);
-        if (!Access.TryResolveUser(principal, out var user) || user?.HasPermission(permission, name) == false)
+        if (!AccessControl.TryResolveUser(principal, out var user) || user?.HasPermission(permission, name) == false)
         {
             result = default;
             return false;
         }
 
         var digest = ComputeCommandDigest(command);
-        var context = new CommandContext(Position, TimeMs, user);
+        var context = new CommandContext(Position, ClusterTimeMs, user);
         if (
-            session is { } request
+            sessionRequestId is { } request
             && Sessions.TryFindResponse(request.SessionId, request.RequestNumber, context, out var response)
         )
         {
             result = command is IssueNumbersCommand issue
-                ? Registers.RejectIfVoided(issue.Name, response.GetResult(digest))
+                ? Registers.RejectIfVoided(issue.RegisterName, response.GetResult(digest))
                 : response.GetResult(digest);
             return true;
         }
 
-        return _featureModules[(int)command.Kind >> 4].TryFindStoredResult(command, digest, TimeMs, out result);
+        return _featureModules[(int)command.Kind >> 4].TryFindStoredResult(command, digest, ClusterTimeMs, out result);
     }
 
     /// <summary>The boot and number of the last command applied of a member; both 0 when there was none.</summary>
-    public (ulong Incarnation, ulong Number) GetLastAppliedCommand(MemberId member)
+    public (ulong Incarnation, ulong Number) GetLastAppliedCommandId(MemberId member)
     {
         var row = _commandDeduplication.GetLastApplied(member);
         return (row.Incarnation, row.CommandNumber);
@@ -246,7 +247,12 @@ public sealed class OrdoState
                 foreach (var feature in _featureModules)
                 {
                     if (
-                        feature.TryLoadSnapshotRecord(kind, ref fields, record, new CommandContext(Position, TimeMs)) is
+                        feature.TryLoadSnapshotRecord(
+                            kind,
+                            ref fields,
+                            record,
+                            new CommandContext(Position, ClusterTimeMs)
+                        ) is
                         { } isValid
                     )
                     {
@@ -278,7 +284,7 @@ public sealed class OrdoState
             return CommandResult.FromStatus(CommandStatus.FeatureLevelTooLow);
         }
 
-        if (!Access.TryResolveUser(command.Header.Principal, out var user))
+        if (!AccessControl.TryResolveUser(command.Header.Principal, out var user))
         {
             return CommandResult.FromStatus(CommandStatus.Unauthenticated);
         }
@@ -289,9 +295,9 @@ public sealed class OrdoState
         }
 
         context = context with { User = user };
-        return command.Header.Session is { } request
+        return command.Header.SessionRequestId is { } request
             ? ExecuteInSession(request, command, context)
-            : _featureModules[command.FeatureIndex].ExecuteCommand(command, context);
+            : _featureModules[command.FeatureModuleIndex].ExecuteCommand(command, context);
     }
 
     /// <summary>Executes a request of a session once: what was executed before is answered from what is kept.</summary>
@@ -302,17 +308,17 @@ public sealed class OrdoState
     )
     {
         var digest = StoredResponse.ComputeDigest(command.Body);
-        if (Sessions.AdmitRequest(request, digest, context, out var earlierResult) is not { } session)
+        if (Sessions.AdmitRequest(request, digest, context, out var earlierResult) is not { } sessionRequestId)
         {
             return command.Kind == CommandKind.IssueNumbers
-                ? Registers.RejectIfVoided(((IssueNumbersCommand)command.ToCommand()).Name, earlierResult)
+                ? Registers.RejectIfVoided(((IssueNumbersCommand)command.ToCommand()).RegisterName, earlierResult)
                 : earlierResult;
         }
 
-        var result = _featureModules[command.FeatureIndex].ExecuteCommand(command, context);
+        var result = _featureModules[command.FeatureModuleIndex].ExecuteCommand(command, context);
         if (!IsTransientRejection(result.Status))
         {
-            Sessions.StoreResult(session, request.RequestNumber, digest, result);
+            Sessions.StoreResult(sessionRequestId, request.RequestNumber, digest, result);
         }
 
         return result;

@@ -40,7 +40,7 @@ public sealed record StateLimits
     /// <summary>
     /// Expired keys removed by one command at most: more than one can add, few enough (about 10 µs) not to be felt.
     /// </summary>
-    public int MaxKeysExpiredPerCommand { get; init; } = 64;
+    public int MaxIdempotencyKeysExpiredPerCommand { get; init; } = 64;
 
     /// <summary>Idle sessions removed by one command at most, for the same reason.</summary>
     public int MaxSessionsExpiredPerCommand { get; init; } = 16;

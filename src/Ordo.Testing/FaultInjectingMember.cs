@@ -80,7 +80,7 @@ internal sealed class FaultInjectingMember(OrdoFaults faults, Func<MemberHost> g
             ? cluster
             : cluster with
             {
-                Leader = null,
+                LeaderId = null,
                 Members = [.. cluster.Members.Select(member => member with { Role = "candidate" })],
             };
     }

@@ -90,7 +90,7 @@ public sealed class OrdoTestMember : IAsyncDisposable
                 SelfId = FaultInjectingMember.MemberId,
                 Members = [new ConfiguredMember(FaultInjectingMember.MemberId, new DnsEndPoint("localhost", 0), "")],
                 DataDirectory = "memory",
-                Bootstrap = true,
+                AllowsBootstrap = true,
                 SegmentBytes = 9 * 1024 * 1024, // One file of the log holds the largest batch.
             },
             NullLoggerFactory.Instance,

@@ -43,7 +43,7 @@ public static class OrdoTestServiceCollectionExtensions
             {
                 var embeddedMember = provider.GetRequiredService<EmbeddedMember>();
                 var member = new FaultInjectingMember(provider.GetRequiredService<OrdoFaults>(), () =>
-                    embeddedMember.Host
+                    embeddedMember.MemberHost
                     ?? throw new InvalidOperationException("The program that is tested has not started.")
                 );
                 return InProcessClient.ForTests(member, testOptions.Timeout);

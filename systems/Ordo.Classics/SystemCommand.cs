@@ -18,9 +18,9 @@ public static class SystemCommand
     public static CliCommand Create() =>
         new(Name, "Classic distributed systems, for the clients that they have.", $"ordo {Name} sequencer")
         {
-            SequencerCommand.Create(),
-            PrimaryCommand.Create(),
-            FilesCommand.Create(),
-            RaftCommand.Create(),
+            SequencerCliCommand.Create(),
+            PrimaryCliCommand.Create(),
+            FilesCliCommand.Create(),
+            RaftCliCommand.Create(),
         };
 }

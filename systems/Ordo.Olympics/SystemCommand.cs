@@ -15,11 +15,11 @@ public static class SystemCommand
     public static CliCommand Create() =>
         new(Name, "Run a multi-tier score service for the Olympic games.", $"ordo {Name} up")
         {
-            ServerCommands.CreateUpCommand(),
-            ServerCommands.CreateDispatcherCommand(),
-            ServerCommands.CreateFrontEndCommand(),
-            ServerCommands.CreateDatabaseCommand(),
-            ClientCommands.CreateClientCommand(),
-            ClientCommands.CreateScoreUpdaterCommand(),
+            ServerCliCommands.CreateUpCommand(),
+            ServerCliCommands.CreateDispatcherCommand(),
+            ServerCliCommands.CreateFrontEndCommand(),
+            ServerCliCommands.CreateDatabaseCommand(),
+            ClientCliCommands.CreateClientCommand(),
+            ClientCliCommands.CreateScoreUpdaterCommand(),
         };
 }

@@ -21,7 +21,7 @@ public sealed class ClusterCliOptions
     /// <summary>How long one request to the cluster is tried.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    public Option<HostAndPort?> ServerOption { get; } =
+    public Option<HostAndPort?> ExternalClusterOption { get; } =
         CliOptions.AddressOption(
             "--server",
             "A member of a running cluster that keeps it, instead of members of its own."
@@ -36,7 +36,7 @@ public sealed class ClusterCliOptions
         Action<OrdoMemberOptions>? configure = null,
         string directory = ""
     ) =>
-        parseResult.GetValue(ServerOption) is { } member
+        parseResult.GetValue(ExternalClusterOption) is { } member
             ? await BackingCluster.ConnectAsync(member, RequestTimeout, cancellation)
             : await BackingCluster.StartEmbeddedAsync(
                 options =>

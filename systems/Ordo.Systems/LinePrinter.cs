@@ -27,10 +27,10 @@ public sealed record LinePrinterOptions
 /// </summary>
 public sealed class LinePrinter : IAsyncDisposable
 {
-    private readonly Channel<string> _lines;
+    private readonly Channel<string> _lineQueue;
     private readonly TextWriter _output;
     private readonly LinePrinterOptions _options;
-    private readonly Task _writeLoop;
+    private readonly Task _writeLoopTask;
     private long _droppedCount;
 
     public LinePrinter(TextWriter output)
@@ -40,24 +40,24 @@ public sealed class LinePrinter : IAsyncDisposable
     {
         (_output, _options) = (output, options);
         var mode = options.DropNewest ? BoundedChannelFullMode.DropWrite : BoundedChannelFullMode.DropOldest;
-        _lines = Channel.CreateBounded<string>(
+        _lineQueue = Channel.CreateBounded<string>(
             new BoundedChannelOptions(options.MaxQueuedLines) { SingleReader = true, FullMode = mode },
             _ => Interlocked.Increment(ref _droppedCount)
         );
-        _writeLoop = Task.Run(RunAsync);
+        _writeLoopTask = Task.Run(RunAsync);
     }
 
-    public void Print(string line) => _lines.Writer.TryWrite(line);
+    public void Print(string line) => _lineQueue.Writer.TryWrite(line);
 
     public async ValueTask DisposeAsync()
     {
-        _lines.Writer.TryComplete();
-        await Task.WhenAny(_writeLoop, Task.Delay(_options.CloseTimeout));
+        _lineQueue.Writer.TryComplete();
+        await Task.WhenAny(_writeLoopTask, Task.Delay(_options.CloseTimeout));
     }
 
     private async Task RunAsync()
     {
-        while (await _lines.Reader.WaitToReadAsync())
+        while (await _lineQueue.Reader.WaitToReadAsync())
         {
             try
             {
@@ -72,7 +72,7 @@ public sealed class LinePrinter : IAsyncDisposable
 
     private void WriteQueuedLines()
     {
-        while (_lines.Reader.TryRead(out var line))
+        while (_lineQueue.Reader.TryRead(out var line))
         {
             _output.WriteLine(line);
             if (

@@ -73,7 +73,7 @@ public sealed class ServerProcessGroup : IAsyncDisposable
     {
         lock (_lock)
         {
-            if (_children[index] is { Exited.IsCompleted: true } exited && !_isStopping)
+            if (_children[index] is { ExitTask.IsCompleted: true } exited && !_isStopping)
             {
                 try
                 {
@@ -92,9 +92,9 @@ public sealed class ServerProcessGroup : IAsyncDisposable
     /// <exception cref="CommandException">All have ended by themselves.</exception>
     public async Task WaitUntilStoppedAsync(CancellationToken stop)
     {
-        while (_children.Find(child => !child.Exited.IsCompleted) is { } running)
+        while (_children.Find(child => !child.ExitTask.IsCompleted) is { } running)
         {
-            await running.Exited.WaitAsync(stop);
+            await running.ExitTask.WaitAsync(stop);
         }
 
         throw new CommandException("all servers have ended: their own lines say why.");
@@ -120,7 +120,7 @@ public sealed class ServerProcessGroup : IAsyncDisposable
 
     private async Task ReportExitAsync(ChildProcess child)
     {
-        var exit = await child.Exited;
+        var exit = await child.ExitTask;
         if (!_isStopping)
         {
             StandardError.WriteLine(

@@ -56,7 +56,7 @@ internal sealed class BuggyNode<TMessage>(INode<TMessage> node) : INode<TMessage
 
     private static void CopyRecords(Effects<TMessage> source, Effects<TMessage> target)
     {
-        if (source.ReplacesRecords)
+        if (source.ReplacesEarlierRecords)
         {
             target.PersistSnapshot();
         }

@@ -21,7 +21,10 @@ public sealed class RestoreUserOptionsTests
 
         AccessRule[] admin = [new(Permission.Admin, "")];
         ClusterRestore.ApplyUserChanges(state, [new("shop", default, admin), new("other", default, admin)], now);
-        var validAfter = state.Access.Users.ToDictionary(user => user.Name, user => user.CertificatesValidAfterMs);
+        var validAfter = state.AccessControl.Users.ToDictionary(
+            user => user.Name,
+            user => user.CertificatesValidAfterMs
+        );
         Assert.Equal(now.ToUnixTimeMilliseconds(), validAfter["shop"]);
         Assert.Equal(coversAllNames ? now.ToUnixTimeMilliseconds() : 0, validAfter["other"]);
     }
@@ -34,7 +37,7 @@ public sealed class RestoreUserOptionsTests
         var earlier = DropAll("first-token");
         var later = DropAll("second-token");
 
-        Assert.False(state.Access.IsAllowed(earlier.CertificatePrincipal, Permission.Admin, ""));
+        Assert.False(state.AccessControl.IsAllowed(earlier.CertificatePrincipal, Permission.Admin, ""));
         Assert.Equal(
             (RestoreUserOptions.NewAdminName, now.ToUnixTimeMilliseconds()),
             (later.Name, later.CertificatesValidAfterMs)
@@ -44,7 +47,7 @@ public sealed class RestoreUserOptionsTests
         {
             var changes = new RestoreUserOptions.UserChanges([], token);
             changes.ApplyTo(state, now);
-            return Assert.Single(state.Access.Users);
+            return Assert.Single(state.AccessControl.Users);
         }
     }
 }

@@ -81,7 +81,7 @@ public sealed class BackupTests
         await using var cluster = await OrdoServeCluster.StartAsync(3);
         for (var id = 1; id <= 3; id++)
         {
-            Assert.Equal(id, (await cluster.GetMemberClient(id).NextIdsAsync("invoices")).FirstId);
+            Assert.Equal(id, (await cluster.GetMemberClient(id).NextIdsAsync("invoices")).FirstIssuedId);
         }
 
         var survivor = await cluster.WaitForLeaderAsync();
@@ -121,7 +121,7 @@ public sealed class BackupTests
     public async Task Separately_started_members_bootstrap_from_the_restored_member()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3);
-        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstId);
+        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
         (
             await TestProcess.RunOrdoAsync(
                 cluster.Folder,
@@ -161,7 +161,7 @@ public sealed class BackupTests
         }
 
         await cluster.WaitUntilReadyAsync();
-        Assert.Equal(71, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstId);
+        Assert.Equal(71, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
     }
 
     [Fact]
@@ -290,7 +290,9 @@ public sealed class BackupTests
         }
 
         IReadOnlyList<AccessUser> ReadUsers(string dataDirectory) =>
-            MemberDirectory.RecoverState(Path.Combine(cluster.Folder, dataDirectory, "member-1")).State.Access.Users;
+            MemberDirectory
+                .RecoverState(Path.Combine(cluster.Folder, dataDirectory, "member-1"))
+                .State.AccessControl.Users;
 
         Task<ProcessResult> RunRestoreAsync(string backupFile, string dataDirectory, params string[] extraArguments) =>
             TestProcess.RunOrdoAsync(
@@ -337,7 +339,7 @@ public sealed class BackupTests
             cluster.Folder,
             Repository.OrdoExecutable,
             ["backup", "kept/", "--every", "1s", "--keep", "2"],
-            cluster.ClientEnvironment
+            cluster.ClientEnvironmentVariables
         );
         for (var i = 0; i < 3; i++)
         {

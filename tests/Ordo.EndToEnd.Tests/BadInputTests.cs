@@ -266,14 +266,14 @@ public sealed class BadInputTests
             "1"
         );
         member.AssertSingleError(1, "in use");
-        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstId);
+        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
     }
 
     [Fact]
     public async Task Up_reports_options_that_conflict_with_existing_data()
     {
         await using var cluster = await OrdoUpCluster.StartAsync();
-        await cluster.UpProcess.StopAsync();
+        await cluster.OrdoUpProcess.StopAsync();
         (await TestProcess.RunOrdoAsync(cluster.Folder, "up", "--members", "5")).AssertSingleError(
             2,
             "cluster of 3 members, not of 5"
@@ -302,7 +302,7 @@ public sealed class BadInputTests
             }
         }
 
-        Assert.Equal(1, (await cluster.GetMemberClient(2).NextIdsAsync("invoices")).FirstId);
+        Assert.Equal(1, (await cluster.GetMemberClient(2).NextIdsAsync("invoices")).FirstIssuedId);
         foreach (var member in cluster.MemberClients)
         {
             await Eventually.TrueAsync($"member {member.MemberId} is ready", member.IsReadyAsync);
@@ -338,8 +338,10 @@ public sealed class BadInputTests
         );
         Assert.Equal(FrameReadStatus.Complete, FrameCodec.TryRead(ref response, out _));
         Assert.True(response.IsEmpty, "The connection is closed behind the greeting.");
-        await Eventually.TrueAsync("the refusal is logged", () => cluster.UpProcess.ErrorLines.Any(IsClusterMismatch));
-        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstId);
+        await Eventually.TrueAsync("the refusal is logged", () =>
+            cluster.OrdoUpProcess.ErrorLines.Any(IsClusterMismatch)
+        );
+        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
     }
 
     [Fact]
@@ -356,7 +358,7 @@ public sealed class BadInputTests
         await cluster.WaitForLeaderAsync();
         await Eventually.TrueAsync("somebody says so", () => cluster.GetErrorLines(2).Any(IsClusterMismatch));
         Assert.False(await cluster.GetMemberClient(2).IsReadyAsync());
-        Assert.Equal(1, (await cluster.GetMemberClient(3).NextIdsAsync("invoices")).FirstId);
+        Assert.Equal(1, (await cluster.GetMemberClient(3).NextIdsAsync("invoices")).FirstIssuedId);
     }
 
     [Fact]
@@ -373,7 +375,7 @@ public sealed class BadInputTests
         var process = cluster.StartMember(3);
         Assert.Equal(1, await process.WaitForExitAsync());
         Assert.Contains("start a newer ordo", process.ErrorLines[^1], StringComparison.Ordinal);
-        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstId);
+        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
         (await TestProcess.RunOrdoAsync(cluster.Folder, "serve", "--member", "4")).AssertSingleError(
             2,
             "member",
@@ -386,17 +388,17 @@ public sealed class BadInputTests
     public async Task Voter_with_an_emptied_directory_neither_votes_nor_acknowledges()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
-        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstId);
-        await cluster.UpProcess.StopAsync();
+        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
+        await cluster.OrdoUpProcess.StopAsync();
         Directory.Delete(Path.Combine(cluster.Folder, "ordo-data", "member-3"), recursive: true);
 
         await cluster.RestartAsync(membersToAwait: [1, 2]);
-        Assert.Equal(2, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstId);
+        Assert.Equal(2, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
         await Eventually.TrueAsync("member 3 reports its empty directory", async () =>
         {
             var readiness = await cluster.GetMemberClient(3).TrySendAsync(HttpMethod.Get, "health/ready");
-            Assert.NotEqual(HttpStatusCode.OK, readiness?.Status);
-            return readiness is { Status: HttpStatusCode.ServiceUnavailable }
+            Assert.NotEqual(HttpStatusCode.OK, readiness?.StatusCode);
+            return readiness is { StatusCode: HttpStatusCode.ServiceUnavailable }
                 && readiness.Body.Contains("directory", StringComparison.Ordinal);
         });
 

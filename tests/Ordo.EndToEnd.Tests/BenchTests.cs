@@ -168,7 +168,7 @@ public sealed class BenchTests
         await using var bench = TestProcess.StartProcessGroup(folder.Path, program, arguments);
         IReadOnlyList<int> processes = [];
         await Eventually.TrueAsync("each member has a log", () =>
-            (processes = UnixProcess.GetDescendants(bench.Id)).Count == expectedProcesses
+            (processes = UnixProcess.GetDescendantProcessIds(bench.ProcessId)).Count == expectedProcesses
             && Directory.GetFiles(folder.Path, "wal-*", SearchOption.AllDirectories).Length >= 3
         );
         Assert.Equal(1, await bench.InterruptGroupAsync());

@@ -58,8 +58,8 @@ public sealed class ClientConnectionTests
             client.LingerState = new LingerOption(enable: i % 4 < 2, seconds: 0); // Half of them with a reset.
         }
 
-        Assert.Equal(0, await cluster.UpProcess.StopAsync()); // What was under way has ended, and is told if it ever is.
-        Assert.DoesNotContain(cluster.UpProcess.ErrorLines, line =>
+        Assert.Equal(0, await cluster.OrdoUpProcess.StopAsync()); // What was under way has ended, and is told if it ever is.
+        Assert.DoesNotContain(cluster.OrdoUpProcess.ErrorLines, line =>
             line.Contains("Exception", StringComparison.Ordinal)
         );
     }

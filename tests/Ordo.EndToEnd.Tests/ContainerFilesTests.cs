@@ -14,9 +14,9 @@ public sealed class ContainerFilesTests
 {
     private const string ConfigPath = "/etc/ordo/ordo.json";
 
-    private static readonly Dictionary<string, JsonNode> Manifests = ReadManifests();
+    private static readonly Dictionary<string, JsonNode> KubernetesManifests = ReadKubernetesManifests();
 
-    private static JsonNode StatefulSetSpec => Manifests["StatefulSet/ordo"]["spec"]!;
+    private static JsonNode StatefulSetSpec => KubernetesManifests["StatefulSet/ordo"]["spec"]!;
 
     private static JsonNode ContainerSpec => StatefulSetSpec["template"]!["spec"]!["containers"]![0]!;
 
@@ -24,7 +24,7 @@ public sealed class ContainerFilesTests
     public async Task Each_pod_gets_the_member_ID_ports_and_volume_from_the_manifest()
     {
         using var folder = new TemporaryFolder();
-        File.WriteAllText(folder["ordo.json"], (string)Manifests["ConfigMap/ordo"]["data"]!["ordo.json"]!);
+        File.WriteAllText(folder["ordo.json"], (string)KubernetesManifests["ConfigMap/ordo"]["data"]!["ordo.json"]!);
         var firstOrdinal = (int)StatefulSetSpec["ordinals"]!["start"]!;
         foreach (var pod in Enumerable.Range(firstOrdinal, (int)StatefulSetSpec["replicas"]!))
         {
@@ -40,11 +40,11 @@ public sealed class ContainerFilesTests
             Assert.Equal(ports, ContainerSpec["ports"]!.AsArray().Select(port => $"{port!["containerPort"]}"));
             Assert.Equal(
                 ports,
-                Manifests[$"Service/{StatefulSetSpec["serviceName"]}"]["spec"]!["ports"]!
+                KubernetesManifests[$"Service/{StatefulSetSpec["serviceName"]}"]["spec"]!["ports"]!
                     .AsArray()
                     .Select(port => $"{port!["port"]}")
             );
-            Assert.Equal(ports[0], $"{Manifests["Service/ordo"]["spec"]!["ports"]![0]!["port"]}");
+            Assert.Equal(ports[0], $"{KubernetesManifests["Service/ordo"]["spec"]!["ports"]![0]!["port"]}");
         }
     }
 
@@ -55,7 +55,10 @@ public sealed class ContainerFilesTests
         foreach (var probe in new[] { "readinessProbe", "livenessProbe" })
         {
             var path = (string)ContainerSpec[probe]!["httpGet"]!["path"]!;
-            Assert.Equal(HttpStatusCode.OK, (await cluster.GetMemberClient(1).SendAsync(HttpMethod.Get, path)).Status);
+            Assert.Equal(
+                HttpStatusCode.OK,
+                (await cluster.GetMemberClient(1).SendAsync(HttpMethod.Get, path)).StatusCode
+            );
         }
     }
 
@@ -96,7 +99,7 @@ public sealed class ContainerFilesTests
         return JsonSerializer.Deserialize<string[]>(line[name.Length..])!;
     }
 
-    private static Dictionary<string, JsonNode> ReadManifests()
+    private static Dictionary<string, JsonNode> ReadKubernetesManifests()
     {
         var reader = new DeserializerBuilder().WithAttemptingUnquotedStringTypeDeserialization().Build();
         var writer = new SerializerBuilder().JsonCompatible().Build();

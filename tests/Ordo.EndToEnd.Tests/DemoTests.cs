@@ -47,7 +47,7 @@ public sealed class DemoTests
     {
         await using var demo = TestProcess.StartOrdo(Path.GetTempPath(), "demo", "--seconds", "60");
         await demo.WaitForOutputLineAsync(line => line.EndsWith("callers take ids", StringComparison.Ordinal));
-        var members = UnixProcess.GetChildren(demo.Id);
+        var members = UnixProcess.GetChildProcessIds(demo.ProcessId);
         Assert.Equal(3, members.Count);
         Assert.Equal(0, await demo.StopAsync());
         Assert.EndsWith("none lost, none doubled; nobody was killed", demo.OutputLines[^1], StringComparison.Ordinal);

@@ -8,9 +8,9 @@ namespace Ordo.EndToEnd.Tests;
 /// </summary>
 public sealed partial class DocumentedCommandsTests
 {
-    private const string UpCommand = "./ordo up";
+    private const string OrdoUpCommandLine = "./ordo up";
     private const string WatchOption = " --watch";
-    private const string BenchmarksCommand = "dotnet run -c Release --project tools/Ordo.Benchmarks --";
+    private const string BenchmarksCommandPrefix = "dotnet run -c Release --project tools/Ordo.Benchmarks --";
     private const string InteractiveClientPrompt = "Type 'get' to trigger get_id() or 'quit' to exit: ";
 
     /// <summary>
@@ -37,10 +37,10 @@ public sealed partial class DocumentedCommandsTests
         if (
             !blocks
                 .SelectMany(block => block.Commands)
-                .Any(command => command.StartsWith(UpCommand, StringComparison.Ordinal))
+                .Any(command => command.StartsWith(OrdoUpCommandLine, StringComparison.Ordinal))
         )
         {
-            await terminal.RunCommandAsync(UpCommand, expectedOutput: ""); // Pages that go further take it for granted that a cluster runs.
+            await terminal.RunCommandAsync(OrdoUpCommandLine, expectedOutput: ""); // Pages that go further take it for granted that a cluster runs.
         }
 
         var commandCount = 0;
@@ -64,12 +64,12 @@ public sealed partial class DocumentedCommandsTests
 
     [Theory]
     [InlineData("./ordo bench next")]
-    [InlineData($"{BenchmarksCommand} etcd")]
-    [InlineData($"{BenchmarksCommand} topics")]
-    [InlineData($"{BenchmarksCommand} readers")]
-    [InlineData($"{BenchmarksCommand} embedded")]
-    [InlineData($"{BenchmarksCommand} restart")]
-    [InlineData($"{BenchmarksCommand} numbers")]
+    [InlineData($"{BenchmarksCommandPrefix} etcd")]
+    [InlineData($"{BenchmarksCommandPrefix} topics")]
+    [InlineData($"{BenchmarksCommandPrefix} readers")]
+    [InlineData($"{BenchmarksCommandPrefix} embedded")]
+    [InlineData($"{BenchmarksCommandPrefix} restart")]
+    [InlineData($"{BenchmarksCommandPrefix} numbers")]
     public async Task Documented_benchmark_commands_run_with_shortened_durations(string commandPrefix)
     {
         var commands = ReadShellBlocks("docs/BENCHMARKS.md").SelectMany(block => block.Commands);
@@ -85,7 +85,7 @@ public sealed partial class DocumentedCommandsTests
         }
 
         var localCommand = command.Replace(
-            BenchmarksCommand,
+            BenchmarksCommandPrefix,
             Repository.GetExecutablePath("Ordo.Benchmarks", "Ordo.Benchmarks"),
             StringComparison.Ordinal
         );
@@ -200,7 +200,7 @@ public sealed partial class DocumentedCommandsTests
     {
         private TestProcess? _ordoUpProcess;
 
-        private Dictionary<string, string> Environment =>
+        private Dictionary<string, string> EnvironmentVariables =>
             new()
             {
                 ["ORDO_SERVER"] = $"127.0.0.1:{basePort + 10},{basePort + 20},{basePort + 30}",
@@ -212,7 +212,7 @@ public sealed partial class DocumentedCommandsTests
         /// </summary>
         public async Task<IReadOnlyList<string>> RunCommandAsync(string command, string expectedOutput)
         {
-            if (command.StartsWith(UpCommand, StringComparison.Ordinal))
+            if (command.StartsWith(OrdoUpCommandLine, StringComparison.Ordinal))
             {
                 await StopAsync();
                 _ordoUpProcess = TestProcess.Start(folder, "/bin/sh", ["-c", $"exec {command} --base-port {basePort}"]);
@@ -232,16 +232,27 @@ public sealed partial class DocumentedCommandsTests
                 .Where(line => line.StartsWith(InteractiveClientPrompt, StringComparison.Ordinal))
                 .Select(line => line[InteractiveClientPrompt.Length..]);
             var input = string.Concat(inputLines.Select(inputLine => inputLine + '\n'));
-            var result = await TestProcess.RunAsync(folder, "/bin/sh", ["-c", localCommand], Environment, input);
+            var result = await TestProcess.RunAsync(
+                folder,
+                "/bin/sh",
+                ["-c", localCommand],
+                EnvironmentVariables,
+                input
+            );
             return [.. InsertEchoedInput(string.Join('\n', result.AssertSuccess()), inputLines).Split('\n')];
         }
 
         /// <summary>Types a command that goes on until Ctrl-C, which comes with the first line it prints.</summary>
         private async Task<IReadOnlyList<string>> RunUntilFirstLineAsync(string command)
         {
-            await using var process = TestProcess.Start(folder, "/bin/sh", ["-c", $"exec {command}"], Environment);
+            await using var process = TestProcess.Start(
+                folder,
+                "/bin/sh",
+                ["-c", $"exec {command}"],
+                EnvironmentVariables
+            );
             await process.WaitForOutputLineAsync(_ => true);
-            UnixProcess.Terminate(process.Id);
+            UnixProcess.Terminate(process.ProcessId);
             return (await process.WaitForResultAsync()).AssertSuccess();
         }
 

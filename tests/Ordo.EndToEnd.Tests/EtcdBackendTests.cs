@@ -39,7 +39,7 @@ public sealed class EtcdBackendTests
         [
             .. Enumerable
                 .Range(0, 6)
-                .Select(number => HttpCallerFactory.Create(number, cluster.MemberClients, SequenceName)),
+                .Select(number => HttpLoadCallerFactory.Create(number, cluster.MemberClients, SequenceName)),
             .. Enumerable
                 .Range(0, 24)
                 .Select(_ => new LoadCaller(async _ => (await client.GetSequence(SequenceName).NextAsync(), 0))),
@@ -65,7 +65,7 @@ public sealed class EtcdBackendTests
             await Task.WhenAll(Enumerable.Range(0, 3).Select(etcd.KillServerAsync));
             Enumerable.Range(0, 3).ToList().ForEach(etcd.StartServer);
             await WaitForAllCallersToProgressAsync();
-            await Eventually.TrueAsync("the log is cut", etcd.IsLogTrimmedAsync);
+            await Eventually.TrueAsync("the log is cut", etcd.IsOrdoLogTrimmedAsync);
             await Eventually.TrueAsync("each member has been read often", () =>
                 callerTasks.Exists(task => task.IsFaulted) || reads.Min() >= 20
             );
@@ -76,11 +76,11 @@ public sealed class EtcdBackendTests
         }
 
         await Task.WhenAll(callerTasks);
-        var history = new CallHistory([.. callers.SelectMany(caller => caller.Calls)]);
+        var history = new CallHistory([.. callers.SelectMany(caller => caller.CompletedCalls)]);
         history.AssertGapFree();
         history.AssertRealTimeOrder();
         Assert.Equal(
-            history.Count + 1,
+            history.CallCount + 1,
             await client.GetSequence(SequenceName).NextAsync(TestContext.Current.CancellationToken)
         );
 
@@ -89,7 +89,7 @@ public sealed class EtcdBackendTests
             var now = Stopwatch.GetTimestamp();
             await Eventually.TrueAsync("each caller has a new id", () =>
                 callerTasks.Exists(task => task.IsFaulted)
-                || callers.TrueForAll(caller => caller.LastCallStartedAt > now)
+                || callers.TrueForAll(caller => caller.LastCompletedCallStartedAt > now)
             );
             await Task.WhenAll(callerTasks.Where(task => task.IsFaulted));
         }
@@ -127,7 +127,7 @@ public sealed class EtcdBackendTests
         Assert.Equal(["1"], await cluster.RunOrdoAndGetOutputAsync("topic", "publish", "news", "hello"));
         Assert.NotEmpty(await etcd.RunEtcdctlAsync("get", "--prefix", "--keys-only", "ordo/log/"));
         await cluster.RestartAsync();
-        Assert.Equal(2, (await cluster.GetMemberClient(3).NextIdsAsync(SequenceName)).FirstId);
+        Assert.Equal(2, (await cluster.GetMemberClient(3).NextIdsAsync(SequenceName)).FirstIssuedId);
         Assert.Equal(
             ["1\thello"],
             await cluster.RunOrdoAndGetOutputAsync(
@@ -149,13 +149,13 @@ public sealed class EtcdBackendTests
         );
         var requests = await RequestReplayer.OpenSessionAsync(cluster.GetMemberClient(1), SequenceName);
         await requests.SendNewRequestsAsync(cluster.MemberClients);
-        UnixProcess.Suspend(cluster.GetProcess(2).Id);
+        UnixProcess.Suspend(cluster.GetProcess(2).ProcessId);
         await etcd.KillServerAsync(0); // Or the news would wait in its socket.
         etcd.StartServer(0);
         await cluster.WaitUntilReadyAsync(1);
         await requests.SendNewRequestsAsync([cluster.GetMemberClient(1)]);
         await etcd.RunEtcdctlAsync("compact", $"{await etcd.GetRevisionAsync()}");
-        UnixProcess.Resume(cluster.GetProcess(2).Id);
+        UnixProcess.Resume(cluster.GetProcess(2).ProcessId);
         await cluster.WaitUntilReadyAsync(2);
         await requests.AssertRetriesReturnSameIdsAsync([cluster.GetMemberClient(2)]);
     }
@@ -193,7 +193,7 @@ public sealed class EtcdBackendTests
         await requests.AssertRetriesReturnSameIdsAsync(cluster.MemberClients);
         Assert.Equal(
             requests.IssuedIdCount + 1,
-            (await cluster.GetMemberClient(2).NextIdsAsync(SequenceName, "lost")).FirstId
+            (await cluster.GetMemberClient(2).NextIdsAsync(SequenceName, "lost")).FirstIssuedId
         );
     }
 
@@ -296,15 +296,15 @@ public sealed class EtcdBackendTests
         await cluster.KillMemberAsync(2);
         Directory.Delete(cluster.GetDataDirectory(2), recursive: true);
         Directory.Delete(cluster.GetDataDirectory(3), recursive: true);
-        await RecoverClusterAsync(etcd, cluster);
+        await RecoverClusterUnderNewPrefixAsync(etcd, cluster);
         foreach (var member in cluster.MemberClients)
         {
             cluster.StartMember(member.MemberId);
             await cluster.WaitUntilReadyAsync(member.MemberId);
         }
 
-        Assert.Equal(13, (await cluster.GetMemberClient(3).NextIdsAsync(SequenceName)).FirstId);
-        Assert.Equal(14, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).FirstId);
+        Assert.Equal(13, (await cluster.GetMemberClient(3).NextIdsAsync(SequenceName)).FirstIssuedId);
+        Assert.Equal(14, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).FirstIssuedId);
     }
 
     [Fact]
@@ -328,10 +328,10 @@ public sealed class EtcdBackendTests
         await etcd.RestoreSnapshotAsync("old");
         Assert.Equal(1, await cluster.StartMember(1).WaitForExitAsync());
 
-        await RecoverClusterAsync(etcd, cluster);
+        await RecoverClusterUnderNewPrefixAsync(etcd, cluster);
         cluster.StartMember(1);
         await cluster.WaitUntilReadyAsync();
-        Assert.Equal(61, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).FirstId);
+        Assert.Equal(61, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).FirstIssuedId);
     }
 
     [Fact]
@@ -368,7 +368,7 @@ public sealed class EtcdBackendTests
         await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
             etcd.ConfigureAsBackend(cluster, ("maxBytes", 16 * 1024 * 1024))
         );
-        MemberResponse? response = null;
+        MemberHttpResponse? response = null;
         await Eventually.TrueAsync("commands are refused", async () =>
         {
             await Task.WhenAll(
@@ -379,13 +379,13 @@ public sealed class EtcdBackendTests
                     )
             );
             response = await cluster.GetMemberClient(1).NextIdsAsync(SequenceName);
-            return response.Status == HttpStatusCode.ServiceUnavailable;
+            return response.StatusCode == HttpStatusCode.ServiceUnavailable;
         });
         Assert.Contains("--auto-compaction-retention", response!.Body, StringComparison.Ordinal);
         await etcd.RunEtcdctlAsync("del", "--prefix", "somebody-else");
         await etcd.RunEtcdctlAsync("compact", $"{await etcd.GetRevisionAsync()}");
         await Eventually.TrueAsync("commands are taken again", async () =>
-            (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).Status == HttpStatusCode.OK
+            (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).StatusCode == HttpStatusCode.OK
         );
     }
 
@@ -404,8 +404,8 @@ public sealed class EtcdBackendTests
                 ("key", etcd.PrivateKeyPath)
             )
         );
-        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).FirstId);
-        Assert.Equal(2, (await cluster.GetMemberClient(2).NextIdsAsync(SequenceName)).FirstId);
+        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).FirstIssuedId);
+        Assert.Equal(2, (await cluster.GetMemberClient(2).NextIdsAsync(SequenceName)).FirstIssuedId);
         await cluster.KillMemberAsync(1);
         var result = await TestProcess.RunOrdoAsync(
             cluster.Folder,
@@ -570,7 +570,7 @@ public sealed class EtcdBackendTests
                 .Any(line => line.Contains("member 1 already belongs to one", StringComparison.Ordinal))
         );
         Assert.False(await cluster.GetMemberClient(2).IsReadyAsync());
-        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstId);
+        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
     }
 
     [Fact]
@@ -615,7 +615,7 @@ public sealed class EtcdBackendTests
         {
             await waitingMember.WaitForErrorLineAsync(line => line.Contains(message, StringComparison.Ordinal));
             var response = await cluster.GetMemberClient(2).NextIdsAsync(SequenceName);
-            Assert.Equal(HttpStatusCode.ServiceUnavailable, response.Status);
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, response.StatusCode);
             Assert.Contains(message, response.Body, StringComparison.Ordinal);
         }
     }
@@ -652,14 +652,14 @@ public sealed class EtcdBackendTests
         await etcd.RunEtcdctlAsync("put", "ordo/clock", "1000000"); // As after years in which no member ran.
         cluster.StartMember(1);
         await cluster.WaitUntilReadyAsync();
-        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName, "kept")).FirstId);
+        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName, "kept")).FirstIssuedId);
         await cluster.GetProcess(1).StopAsync();
 
-        await RecoverClusterAsync(etcd, cluster);
+        await RecoverClusterUnderNewPrefixAsync(etcd, cluster);
         cluster.StartMember(1);
         await cluster.WaitUntilReadyAsync();
-        Assert.Equal(12, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).FirstId);
-        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName, "kept")).FirstId);
+        Assert.Equal(12, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).FirstIssuedId);
+        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName, "kept")).FirstIssuedId);
     }
 
     /// <summary>Keeps three members busy until all have a snapshot, and what it covers has left etcd.</summary>
@@ -675,11 +675,11 @@ public sealed class EtcdBackendTests
                             .NextIdsAsync(new string('n', 200), $"{Guid.NewGuid():N}".PadRight(200, 'k'))
                     )
             );
-            return await etcd.IsLogTrimmedAsync();
+            return await etcd.IsOrdoLogTrimmedAsync();
         });
 
     /// <summary>Has what the first member holds go on below another prefix, ten ids further.</summary>
-    private static async Task RecoverClusterAsync(EtcdTestCluster etcd, OrdoServeCluster cluster)
+    private static async Task RecoverClusterUnderNewPrefixAsync(EtcdTestCluster etcd, OrdoServeCluster cluster)
     {
         Directory.Move(cluster.GetDataDirectory(1), $"{cluster.Folder}/left");
         etcd.ConfigureAsBackend(cluster, ("prefix", "again/"));

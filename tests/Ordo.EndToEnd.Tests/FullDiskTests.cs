@@ -21,27 +21,27 @@ public sealed class FullDiskTests
         var (ids, unresolvedKeys) = await FillDiskAsync(cluster);
 
         var rejected = await cluster.GetMemberClient(1).NextIdsAsync(SequenceName);
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, rejected.Status);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, rejected.StatusCode);
         Assert.Contains("disk of this member is full. Free space", rejected.Body, StringComparison.Ordinal);
         await Eventually.TrueAsync("another member leads", async () => await cluster.WaitForLeaderAsync() != 1);
         foreach (var key in unresolvedKeys)
         {
             // What was under way when the disk got full is told as unknown, and asking again with its key settles it.
             var retry = await cluster.GetMemberClient(3).NextIdsAsync(SequenceName, key);
-            Assert.Equal(HttpStatusCode.OK, retry.Status);
+            Assert.Equal(HttpStatusCode.OK, retry.StatusCode);
             ids++;
         }
 
-        Assert.Equal(ids + 1, (await cluster.GetMemberClient(2).NextIdsAsync(SequenceName)).FirstId);
-        Assert.Equal(ids + 2, (await cluster.GetMemberClient(3).NextIdsAsync(SequenceName)).FirstId);
+        Assert.Equal(ids + 1, (await cluster.GetMemberClient(2).NextIdsAsync(SequenceName)).FirstIssuedId);
+        Assert.Equal(ids + 2, (await cluster.GetMemberClient(3).NextIdsAsync(SequenceName)).FirstIssuedId);
 
         disk!.Resize(mebibytes: 40);
-        MemberResponse? response = null;
+        MemberHttpResponse? response = null;
         await Eventually.TrueAsync("the member has room again", async () =>
-            (response = await cluster.GetMemberClient(1).NextIdsAsync(SequenceName, "after-resize")).Status
+            (response = await cluster.GetMemberClient(1).NextIdsAsync(SequenceName, "after-resize")).StatusCode
             == HttpStatusCode.OK
         );
-        Assert.Equal(ids + 3, response!.FirstId);
+        Assert.Equal(ids + 3, response!.FirstIssuedId);
         await Eventually.TrueAsync("the member is ready", cluster.GetMemberClient(1).IsReadyAsync);
     }
 
@@ -91,18 +91,18 @@ public sealed class FullDiskTests
             );
             Assert.All(responses, response =>
                 Assert.True(
-                    response.Status
+                    response.StatusCode
                         is HttpStatusCode.OK
                             or HttpStatusCode.ServiceUnavailable
                             or HttpStatusCode.GatewayTimeout,
                     response.Body
                 )
             );
-            ids += responses.Count(response => response.Status == HttpStatusCode.OK);
-            unresolvedKeys.AddRange(keys.Where((_, i) => responses[i].Status == HttpStatusCode.GatewayTimeout));
+            ids += responses.Count(response => response.StatusCode == HttpStatusCode.OK);
+            unresolvedKeys.AddRange(keys.Where((_, i) => responses[i].StatusCode == HttpStatusCode.GatewayTimeout));
             if (
                 Array.Exists(responses, response =>
-                    response.Status != HttpStatusCode.OK
+                    response.StatusCode != HttpStatusCode.OK
                     && response.Body.Contains("disk", StringComparison.Ordinal)
                     && !response.Body.Contains("does not answer", StringComparison.Ordinal) // That is a slow flush.
                 )

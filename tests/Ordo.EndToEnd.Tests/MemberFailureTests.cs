@@ -23,7 +23,7 @@ public sealed class MemberFailureTests
         var newLeader = await MemberHttpClient
             .WaitForLeaderAsync(others)
             .WaitAsync(FailoverTimeout, TestContext.Current.CancellationToken);
-        Assert.Equal(1, (await cluster.GetMemberClient(newLeader).NextIdsAsync("invoices")).FirstId);
+        Assert.Equal(1, (await cluster.GetMemberClient(newLeader).NextIdsAsync("invoices")).FirstIssuedId);
     }
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class MemberFailureTests
         var process = cluster.StartMember(3);
         Assert.Equal(1, await process.WaitForExitAsync());
         Assert.Contains("its log is gone. Put the files back", process.ErrorLines[^1], StringComparison.Ordinal);
-        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstId);
+        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
     }
 
     private static void ConfigureLongElectionTimeout(OrdoServeCluster cluster) =>

@@ -22,7 +22,7 @@ public sealed class MembershipTests
         {
             var numbers = Enumerable
                 .Range(1, 3)
-                .Select(async number => (await cluster.GetMemberClient(number).NextIdsAsync("invoices")).FirstId);
+                .Select(async number => (await cluster.GetMemberClient(number).NextIdsAsync("invoices")).FirstIssuedId);
             Assert.Equal(3, (await Task.WhenAll(numbers)).Distinct().Count());
             await cluster.KillMemberAsync(id);
             Directory.Delete(cluster.GetDataDirectory(id), recursive: true);
@@ -42,7 +42,7 @@ public sealed class MembershipTests
             await cluster.WaitUntilVoterAsync(id);
         }
 
-        Assert.Equal((3 * members) + 1, (await cluster.GetMemberClient(2).NextIdsAsync("invoices")).FirstId);
+        Assert.Equal((3 * members) + 1, (await cluster.GetMemberClient(2).NextIdsAsync("invoices")).FirstIssuedId);
     }
 
     [Fact]
@@ -61,7 +61,7 @@ public sealed class MembershipTests
             },
             membersToStart: 3
         );
-        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstId);
+        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
         var address = $"127.0.0.1:{cluster.GetMemberClient(4).PeerPort}";
         (await RunClusterCommandAsync(cluster, "add", address)).AssertSingleError(1, $"No member answers at {address}");
 
@@ -75,7 +75,7 @@ public sealed class MembershipTests
             StringComparison.Ordinal
         );
         await cluster.WaitUntilReadyAsync(4);
-        Assert.Equal(2, (await cluster.GetMemberClient(4).NextIdsAsync("invoices")).FirstId);
+        Assert.Equal(2, (await cluster.GetMemberClient(4).NextIdsAsync("invoices")).FirstIssuedId);
         (await RunClusterCommandAsync(cluster, "add", address)).AssertSingleError(
             1,
             "Member 4 belongs to the cluster already"
@@ -102,7 +102,7 @@ public sealed class MembershipTests
         await Eventually.TrueAsync("member 4 knows", () =>
             IsRejectedByMember4Async(cluster, "was removed from the cluster")
         );
-        Assert.Equal(3, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstId);
+        Assert.Equal(3, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
     }
 
     [Fact]
@@ -160,14 +160,14 @@ public sealed class MembershipTests
         cluster.StartMember(3, bootstrap: false);
         using var movedMember = new MemberHttpClient(3, $"127.0.0.1:{newPort}");
         await Eventually.TrueAsync("the member is ready where it is now", movedMember.IsReadyAsync);
-        Assert.Equal(1, (await movedMember.NextIdsAsync("invoices")).FirstId);
+        Assert.Equal(1, (await movedMember.NextIdsAsync("invoices")).FirstIssuedId);
         var leader = await MemberHttpClient.WaitForLeaderAsync([
             cluster.GetMemberClient(1),
             cluster.GetMemberClient(2),
             movedMember,
         ]);
         await cluster.KillMemberAsync(leader == 1 ? 2 : 1); // From now on it is needed.
-        Assert.Equal(2, (await movedMember.NextIdsAsync("invoices")).FirstId);
+        Assert.Equal(2, (await movedMember.NextIdsAsync("invoices")).FirstIssuedId);
     }
 
     [Fact]
@@ -223,7 +223,7 @@ public sealed class MembershipTests
             1,
             "Member 1 has the only vote. Add another member first."
         );
-        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstId);
+        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
     }
 
     private static Task<ProcessResult> RunClusterCommandAsync(

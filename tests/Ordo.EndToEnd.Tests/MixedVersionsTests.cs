@@ -72,10 +72,10 @@ public sealed class MixedVersionsTests
         await WaitForMoreIdsAsync(callers, loadTask);
         await stop.CancelAsync();
         await loadTask;
-        var history = new CallHistory([.. callers.SelectMany(caller => caller.Calls)]);
+        var history = new CallHistory([.. callers.SelectMany(caller => caller.CompletedCalls)]);
         history.AssertGapFree();
         history.AssertRealTimeOrder();
-        await AssertStatesEqualAsync(cluster, history.Count);
+        await AssertStatesEqualAsync(cluster, history.CallCount);
     }
 
     [Fact(Skip = NoOlderVersionSkipReason)]
@@ -87,7 +87,10 @@ public sealed class MixedVersionsTests
         foreach (var oldMember in new[] { 1, 2 })
         {
             await AssertPublishUnavailableAsync(cluster, oldMember);
-            Assert.Equal(oldMember, (await cluster.GetMemberClient(oldMember).NextIdsAsync(SequenceName)).FirstId);
+            Assert.Equal(
+                oldMember,
+                (await cluster.GetMemberClient(oldMember).NextIdsAsync(SequenceName)).FirstIssuedId
+            );
             var log = (
                 await TestProcess.RunAsync(cluster.Folder, baseline, ["wal", cluster.GetDataDirectory(oldMember)])
             ).AssertSuccess();
@@ -165,7 +168,7 @@ public sealed class MixedVersionsTests
         );
         Assert.Equal(
             HttpStatusCode.NotFound,
-            (await cluster.GetMemberClient(oldMember).SendAsync(HttpMethod.Get, $"v1/sequences/{TopicName}")).Status
+            (await cluster.GetMemberClient(oldMember).SendAsync(HttpMethod.Get, $"v1/sequences/{TopicName}")).StatusCode
         );
     }
 
@@ -176,7 +179,7 @@ public sealed class MixedVersionsTests
     {
         foreach (var member in cluster.MemberClients)
         {
-            Assert.Equal(++ids, (await member.NextIdsAsync(SequenceName)).FirstId);
+            Assert.Equal(++ids, (await member.NextIdsAsync(SequenceName)).FirstIssuedId);
             foreach (var observer in cluster.MemberClients)
             {
                 await Eventually.TrueAsync($"all are equally far, says member {observer.MemberId}", () =>

@@ -23,7 +23,7 @@ public sealed class NextWatchCommandTests
 
         // The command waits one second for its last request. After that it reports the outcome as unknown.
         var unknownOutcomes = watch.ErrorLines[0].Contains("1 unknown", StringComparison.Ordinal) ? 1 : 0;
-        var next = (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstId;
+        var next = (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId;
         Assert.InRange(next, watch.OutputLines.Count + 1, watch.OutputLines.Count + 1 + unknownOutcomes);
     }
 
@@ -97,7 +97,7 @@ public sealed class NextWatchCommandTests
             cluster.Folder,
             Repository.OrdoExecutable,
             ["next", "invoices", "--watch", .. options],
-            cluster.ClientEnvironment
+            cluster.ClientEnvironmentVariables
         );
 
     private static JsonElement ParseJson(string line) => JsonDocument.Parse(line).RootElement;

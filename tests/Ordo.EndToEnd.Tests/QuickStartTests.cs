@@ -17,7 +17,7 @@ public sealed class QuickStartTests
             await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--count", "5")
         );
         var response = await cluster.GetMemberClient(1).NextIdsAsync("invoices");
-        Assert.Equal(HttpStatusCode.OK, response.Status);
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
         Assert.Equal("""{"name":"invoices","first":6,"last":6}""", response.Body);
         foreach (var member in cluster.MemberClients)
         {
@@ -87,7 +87,7 @@ public sealed class QuickStartTests
         await using var cluster = await OrdoUpCluster.StartAsync();
         Assert.Equal(["1", "2", "3"], await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--count", "3"));
 
-        Assert.Equal(0, await cluster.UpProcess.StopAsync());
+        Assert.Equal(0, await cluster.OrdoUpProcess.StopAsync());
         await cluster.RestartAsync();
 
         Assert.Equal(["4"], await cluster.RunOrdoAndGetOutputAsync("next", "invoices"));

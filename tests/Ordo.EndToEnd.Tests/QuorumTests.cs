@@ -36,12 +36,12 @@ public sealed class QuorumTests
     /// <summary>Requests an ID, and retries with the same idempotency key until the cluster responds.</summary>
     private static async Task<long> NextIdAsync(MemberHttpClient member, string step)
     {
-        MemberResponse? response = null;
+        MemberHttpResponse? response = null;
         await Eventually.TrueAsync($"an ID is issued {step}", async () =>
         {
             response = await member.TryNextIdsAsync("invoices", idempotencyKey: step.Replace(' ', '-'));
             return response is { IsRetryable: false };
         });
-        return response!.FirstId;
+        return response!.FirstIssuedId;
     }
 }

@@ -27,8 +27,8 @@ public sealed class ReleaseTests : IDisposable
         Assert.True(exitCode == 0, string.Join('\n', [.. release.OutputLines, .. release.ErrorLines]));
 
         await RunProgramAsync("sha256sum", "--check", "--strict", "SHA256SUMS");
-        Assert.Contains($"Ordo.Client.{Version}.nupkg", _folder.EntryNames);
-        Assert.Contains($"Ordo.Server.{Version}.nupkg", _folder.EntryNames);
+        Assert.Contains($"Ordo.Client.{Version}.nupkg", _folder.FileAndFolderNames);
+        Assert.Contains($"Ordo.Server.{Version}.nupkg", _folder.FileAndFolderNames);
         await using var lab = await ZipFile.OpenReadAsync(_folder["lab.zip"], TestContext.Current.CancellationToken);
         Assert.NotNull(lab.GetEntry("index.html"));
         Assert.NotNull(lab.GetEntry("_framework/dotnet.acknowledge-before-flush.js"));

@@ -71,7 +71,7 @@ public sealed class RepairTests
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         var callers = Enumerable
             .Range(0, 4)
-            .Select(number => HttpCallerFactory.Create(number, cluster.MemberClients, "invoices"))
+            .Select(number => HttpLoadCallerFactory.Create(number, cluster.MemberClients, "invoices"))
             .ToList();
         var callerTasks = callers.Select(caller => Task.Run(() => caller.RunAsync(stop.Token))).ToList();
         try
@@ -89,6 +89,6 @@ public sealed class RepairTests
         }
 
         await Task.WhenAll(callerTasks);
-        return new CallHistory([.. callers.SelectMany(caller => caller.Calls)]);
+        return new CallHistory([.. callers.SelectMany(caller => caller.CompletedCalls)]);
     }
 }

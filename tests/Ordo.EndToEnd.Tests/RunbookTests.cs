@@ -8,7 +8,7 @@ namespace Ordo.EndToEnd.Tests;
 [Tier(TestTier.All)]
 public sealed class RunbookTests
 {
-    private const string ReleaseName = "ordo-0.1.0-linux-x64";
+    private const string ReleaseArchiveName = "ordo-0.1.0-linux-x64";
 
     [Fact]
     public async Task Every_runbook_succeeds()
@@ -95,7 +95,7 @@ public sealed class RunbookTests
     /// </summary>
     private static async Task CreateReleaseArchiveAsync(string folder)
     {
-        var releaseFolder = Directory.CreateDirectory(Path.Combine(folder, ReleaseName)).FullName;
+        var releaseFolder = Directory.CreateDirectory(Path.Combine(folder, ReleaseArchiveName)).FullName;
         (await TestProcess.RunAsync(Repository.Root, "/bin/cp", ["-r", "deploy/.", releaseFolder])).AssertSuccess();
         File.WriteAllText(Path.Combine(releaseFolder, "ordo"), MultiHostTestbed.LauncherScript);
         (
@@ -104,7 +104,7 @@ public sealed class RunbookTests
                 "/bin/sh",
                 [
                     "-c",
-                    $"chmod +x {ReleaseName}/ordo && tar -czf {ReleaseName}.tar.gz {ReleaseName} && rm -r {ReleaseName}",
+                    $"chmod +x {ReleaseArchiveName}/ordo && tar -czf {ReleaseArchiveName}.tar.gz {ReleaseArchiveName} && rm -r {ReleaseArchiveName}",
                 ]
             )
         ).AssertSuccess();

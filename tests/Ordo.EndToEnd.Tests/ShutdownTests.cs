@@ -23,7 +23,7 @@ public sealed class ShutdownTests
         await cluster.GetMemberClient(2).NextIdsAsync("invoices", count: 7);
 
         var stopRequestedAt = Stopwatch.GetTimestamp();
-        Assert.Equal(0, await cluster.UpProcess.StopAsync());
+        Assert.Equal(0, await cluster.OrdoUpProcess.StopAsync());
         var elapsed = Stopwatch.GetElapsedTime(stopRequestedAt);
 
         MeasurementLog.Write(
@@ -32,7 +32,7 @@ public sealed class ShutdownTests
         );
         Assert.True(MemberPorts.AreFree(cluster.MemberClients), "Somebody still listens.");
         Assert.True(elapsed < MaxShutdownTime, $"The stop took {elapsed}.");
-        Assert.DoesNotContain(cluster.UpProcess.OutputLines, line =>
+        Assert.DoesNotContain(cluster.OrdoUpProcess.OutputLines, line =>
             line.Contains("\"ended\"", StringComparison.Ordinal)
         );
     }
@@ -46,7 +46,7 @@ public sealed class ShutdownTests
         await Eventually.TrueAsync("it says where it listens", () =>
             process.ErrorLines.Any(line => line.Contains($"listens at {api.Address} (API)", StringComparison.Ordinal))
         );
-        UnixProcess.SendHangUpSignal(process.Id);
+        UnixProcess.SendHangUpSignal(process.ProcessId);
         Assert.Equal(0, await process.WaitForExitAsync());
     }
 
@@ -88,10 +88,10 @@ public sealed class ShutdownTests
     public async Task Up_reports_shutdown_and_the_data_location()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(1);
-        Assert.Equal(0, await cluster.UpProcess.StopAsync());
+        Assert.Equal(0, await cluster.OrdoUpProcess.StopAsync());
         Assert.Contains(
             $"ordo: stopping; the data stays in {Path.Combine(cluster.Folder, "ordo-data")}",
-            cluster.UpProcess.ErrorLines
+            cluster.OrdoUpProcess.ErrorLines
         );
     }
 
@@ -99,7 +99,7 @@ public sealed class ShutdownTests
     public async Task Members_exit_when_up_is_killed()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
-        UnixProcess.Kill(cluster.UpProcess.Id);
+        UnixProcess.Kill(cluster.OrdoUpProcess.ProcessId);
         await Eventually.TrueAsync("all ports are free", () => MemberPorts.AreFree(cluster.MemberClients));
     }
 
@@ -118,6 +118,6 @@ public sealed class ShutdownTests
             $"member {killedMember} is ready",
             cluster.GetMemberClient(killedMember).IsReadyAsync
         );
-        Assert.Equal(2, (await cluster.GetMemberClient(killedMember).NextIdsAsync("invoices")).FirstId);
+        Assert.Equal(2, (await cluster.GetMemberClient(killedMember).NextIdsAsync("invoices")).FirstIssuedId);
     }
 }

@@ -32,8 +32,8 @@ public sealed class StandardOutputTests
             (await cluster.RunOrdoWithInputAsync("get\n", "client")).AssertSuccess();
         }
 
-        UnixProcess.Terminate(cluster.UpProcess.Id);
-        var result = await cluster.UpProcess.WaitForResultAsync();
+        UnixProcess.Terminate(cluster.OrdoUpProcess.ProcessId);
+        var result = await cluster.OrdoUpProcess.WaitForResultAsync();
         Assert.DoesNotContain(result.ErrorLines, line =>
             line.Contains("fail:", StringComparison.Ordinal) || line.Contains("Exception", StringComparison.Ordinal)
         );
@@ -85,6 +85,6 @@ public sealed class StandardOutputTests
             cluster.Folder,
             "/bin/bash",
             ["-c", script],
-            new Dictionary<string, string>(cluster.ClientEnvironment) { ["ORDO"] = Repository.OrdoExecutable }
+            new Dictionary<string, string>(cluster.ClientEnvironmentVariables) { ["ORDO"] = Repository.OrdoExecutable }
         );
 }

@@ -137,5 +137,5 @@ public sealed class TopicTests
     }
 
     private static TestProcess StartOrdo(OrdoUpCluster cluster, params string[] arguments) =>
-        TestProcess.Start(cluster.Folder, Repository.OrdoExecutable, arguments, cluster.ClientEnvironment);
+        TestProcess.Start(cluster.Folder, Repository.OrdoExecutable, arguments, cluster.ClientEnvironmentVariables);
 }

@@ -10,7 +10,7 @@ namespace Ordo.Olympics.Tests;
 /// </summary>
 public sealed class ElectionAndClockTests
 {
-    private static readonly double MaxClockSpread = new ElectionAndClockSettings().MaxClockSpread;
+    private static readonly double MaxClockSpreadSeconds = new ElectionAndClockSettings().MaxClockSpreadSeconds;
 
     [Fact]
     public void Election_circles_the_ring_once_and_picks_the_least_loaded_server()
@@ -29,7 +29,7 @@ public sealed class ElectionAndClockTests
 
     [Fact]
     public void Faulty_clock_is_excluded_from_the_average() =>
-        Assert.Equal(1, BerkeleyClocks.ComputeAverage([0, 1, 2, 1e9], MaxClockSpread));
+        Assert.Equal(1, BerkeleyClocks.ComputeFaultTolerantAverage([0, 1, 2, 1e9], MaxClockSpreadSeconds));
 
     [Fact]
     public void Reading_a_clock_during_a_round_does_not_affect_the_adjustment()
@@ -37,7 +37,7 @@ public sealed class ElectionAndClockTests
         var clock = new OffsetClock(new FakeTimeProvider(), offset: 70);
         Assert.Equal(60, clock.MeasureDifferenceToLeader(leaderOffset: 10));
         clock.MeasureDifferenceToLeader(leaderOffset: 0);
-        Assert.Equal(40, clock.Adjust(average: 30, leaderOffset: 10));
+        Assert.Equal(40, clock.AdjustToAverage(average: 30, leaderOffset: 10));
     }
 
     [Fact]
@@ -59,8 +59,8 @@ public sealed class ElectionAndClockTests
         private readonly SeededRandom _random;
         private readonly List<RegistryChange> _registryChanges = [];
         private readonly List<SimulatedServer> _servers = [];
-        private readonly List<(string To, IReadOnlyList<ElectionCandidate> Message)> _messages = [];
-        private readonly string _faultyClockAddress;
+        private readonly List<(string To, IReadOnlyList<ElectionCandidate> Message)> _inFlightElectionMessages = [];
+        private readonly string _faultyClockServerAddress;
 
         public Simulation(ulong seed)
         {
@@ -74,11 +74,11 @@ public sealed class ElectionAndClockTests
                         _random.Next(5),
                         new OffsetClock(
                             new FakeTimeProvider(),
-                            _random.Next(ElectionAndClockSettings.MaxFrontEndClockOffset)
+                            _random.Next(ElectionAndClockSettings.MaxFrontEndClockOffsetSeconds)
                         )
                     ))
             );
-            _faultyClockAddress = _random.NextBool(0.5) ? _servers[_random.Next(count)].Address : "";
+            _faultyClockServerAddress = _random.NextBool(0.5) ? _servers[_random.Next(count)].Address : "";
         }
 
         public void Run()
@@ -126,10 +126,10 @@ public sealed class ElectionAndClockTests
 
         private void DeliverMessages(int second)
         {
-            while (_messages.Count > 0 && _random.NextBool(0.7))
+            while (_inFlightElectionMessages.Count > 0 && _random.NextBool(0.7))
             {
-                var (to, message) = _messages[0];
-                _messages.RemoveAt(0);
+                var (to, message) = _inFlightElectionMessages[0];
+                _inFlightElectionMessages.RemoveAt(0);
                 var server = _servers.Single(server => server.Address == to);
                 if (!server.IsAlive || (second < FaultsEndAtSecond && _random.NextBool(0.1)))
                 {
@@ -155,7 +155,7 @@ public sealed class ElectionAndClockTests
         private void Send(SimulatedServer from, IReadOnlyList<ElectionCandidate> message)
         {
             var ring = from.RegistryState.Ring.Select(server => server.Address).ToList();
-            _messages.Add(
+            _inFlightElectionMessages.Add(
                 (
                     RingElection
                         .GetSuccessors(from.Address, ring)
@@ -167,7 +167,7 @@ public sealed class ElectionAndClockTests
 
         private void SynchronizeClocks(SimulatedServer leader, int second)
         {
-            var offset = leader.Clock.Offset;
+            var offset = leader.Clock.OffsetSeconds;
             SimulatedServer[] participants =
             [
                 leader,
@@ -175,25 +175,25 @@ public sealed class ElectionAndClockTests
                     server.IsAlive && server != leader && (second >= FaultsEndAtSecond || _random.NextBool(0.9))
                 ),
             ];
-            var average = BerkeleyClocks.ComputeAverage(
+            var average = BerkeleyClocks.ComputeFaultTolerantAverage(
                 [
                     .. participants.Select(server =>
                         server.Clock.MeasureDifferenceToLeader(offset)
-                        + (server.Address == _faultyClockAddress && server != leader ? 1e6 : 0)
+                        + (server.Address == _faultyClockServerAddress && server != leader ? 1e6 : 0)
                     ),
                 ],
-                MaxClockSpread
+                MaxClockSpreadSeconds
             );
-            Array.ForEach(participants, server => server.Clock.Adjust(average));
+            Array.ForEach(participants, server => server.Clock.AdjustToAverage(average));
         }
 
         private string? SubmitRegistryChange(SimulatedServer server, RegistryChange change)
         {
             _registryChanges.Add(change);
             string? result = null;
-            while (server.AppliedCount < _registryChanges.Count)
+            while (server.AppliedChangeCount < _registryChanges.Count)
             {
-                result = server.RegistryState.Apply(_registryChanges[server.AppliedCount++]);
+                result = server.RegistryState.Apply(_registryChanges[server.AppliedChangeCount++]);
             }
 
             return result;
@@ -212,12 +212,14 @@ public sealed class ElectionAndClockTests
                 $"seed {_seed}: {string.Join(',', leaders)} lead, and not {leastLoaded.Address}"
             );
             Assert.True(
-                liveServers.Max(server => server.Clock.Offset) - liveServers.Min(server => server.Clock.Offset) < 0.001,
+                liveServers.Max(server => server.Clock.OffsetSeconds)
+                    - liveServers.Min(server => server.Clock.OffsetSeconds)
+                    < 0.001,
                 $"seed {_seed}: clocks differ"
             );
             Assert.True(
                 liveServers.All(server =>
-                    server.Clock.Offset is >= 0 and < ElectionAndClockSettings.MaxFrontEndClockOffset
+                    server.Clock.OffsetSeconds is >= 0 and < ElectionAndClockSettings.MaxFrontEndClockOffsetSeconds
                 ),
                 $"seed {_seed}: a liar has moved the clocks"
             );
@@ -235,7 +237,7 @@ public sealed class ElectionAndClockTests
 
             public FailureDetector FailureDetector { get; } = new();
 
-            public int AppliedCount { get; set; }
+            public int AppliedChangeCount { get; set; }
 
             public bool IsAlive { get; set; } = true;
         }

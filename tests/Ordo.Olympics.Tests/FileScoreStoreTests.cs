@@ -16,7 +16,7 @@ public sealed class FileScoreStoreTests
     {
         using var directory = new ScoreDirectory(_disk);
         var store = OpenStore(directory);
-        await store.WriteAsync(CreateGoldMedal("Gaul"));
+        await store.WriteAsync(CreateGoldMedalChange("Gaul"));
 
         Assert.Equal(["Gaul_medal.json"], _disk.ListFiles().Where(name => name != StorageLock.FileName));
         Assert.Equal(
@@ -32,7 +32,7 @@ public sealed class FileScoreStoreTests
         {
             var store = OpenStore(directory);
             await Task.WhenAll(
-                Enumerable.Range(0, 1000).Select(_ => Task.Run(() => store.WriteAsync(CreateGoldMedal("Gaul"))))
+                Enumerable.Range(0, 1000).Select(_ => Task.Run(() => store.WriteAsync(CreateGoldMedalChange("Gaul"))))
             );
             Assert.Equal(1000, await GetGoldCountAsync(store, "Gaul"));
         }
@@ -58,7 +58,7 @@ public sealed class FileScoreStoreTests
                 {
                     for (; acknowledged < 100; acknowledged++)
                     {
-                        await store.WriteAsync(CreateGoldMedal("Gaul"));
+                        await store.WriteAsync(CreateGoldMedalChange("Gaul"));
                     }
                 });
                 Assert.Equal(acknowledged, await GetGoldCountAsync(store, "Gaul"));
@@ -69,7 +69,7 @@ public sealed class FileScoreStoreTests
             var restarted = OpenStore(reopened);
             var recovered = await GetGoldCountAsync(restarted, "Gaul");
             Assert.True(recovered - acknowledged is 0 or 1, $"Seed {seed}: found {recovered} of {acknowledged}.");
-            await restarted.WriteAsync(CreateGoldMedal("Gaul"));
+            await restarted.WriteAsync(CreateGoldMedalChange("Gaul"));
         }
     }
 
@@ -79,10 +79,10 @@ public sealed class FileScoreStoreTests
         var disk = new PausingDisk(_disk, "Gaul_medal.json");
         using var directory = new ScoreDirectory(disk);
         var store = OpenStore(directory);
-        var slowWrite = store.WriteAsync(CreateGoldMedal("Gaul"));
+        var slowWrite = store.WriteAsync(CreateGoldMedalChange("Gaul"));
         await disk.PausedSignal.Task;
 
-        await store.WriteAsync(CreateGoldMedal("Rome"));
+        await store.WriteAsync(CreateGoldMedalChange("Rome"));
         Assert.Equal((0, 1), (await GetGoldCountAsync(store, "Gaul"), await GetGoldCountAsync(store, "Rome")));
         Assert.False(slowWrite.IsCompleted);
 
@@ -119,7 +119,7 @@ public sealed class FileScoreStoreTests
 
     private static FileScoreStore OpenStore(ScoreDirectory directory) => new(directory, TimeProvider.System);
 
-    private static ScoreChange CreateGoldMedal(string team) =>
+    private static ScoreChange CreateGoldMedalChange(string team) =>
         new(team, new Dictionary<string, ScoreCell> { ["Gold"] = new(1, "5.000000") }, ScoreChangeKind.Add);
 
     private static async Task<long> GetGoldCountAsync(FileScoreStore store, string team) =>

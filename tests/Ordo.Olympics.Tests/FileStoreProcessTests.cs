@@ -19,7 +19,7 @@ public sealed class FileStoreProcessTests(FileStoreProcessTests.FileStoreFixture
         var file = Path.Combine(olympics.Folder, "ordo-data", "olympics", "scores", "Stone Curling_score.json");
         var update = await olympics.CallAsync(
             olympics.FrontEndAddresses[0],
-            $"setScore/Stone%20Curling/3/7/{OlympicsClusterFixture.Secret}"
+            $"setScore/Stone%20Curling/3/7/{OlympicsClusterFixture.ScoreUpdateSecret}"
         );
         Assert.True(PeerClient.IsSuccess(update), $"{update}");
         var content = await File.ReadAllTextAsync(file, TestContext.Current.CancellationToken);
@@ -49,21 +49,24 @@ public sealed class FileStoreProcessTests(FileStoreProcessTests.FileStoreFixture
         await system.InitializeAsync();
         var update = await system.CallAsync(
             system.FrontEndAddresses[0],
-            $"incrementMedalTally/Gaul/Gold/{OlympicsClusterFixture.Secret}"
+            $"incrementMedalTally/Gaul/Gold/{OlympicsClusterFixture.ScoreUpdateSecret}"
         );
         Assert.True(PeerClient.IsSuccess(update), $"{update}");
         await system.KillServerAsync("database");
 
-        AssertRejected(await system.RunServerToExitAsync("database"), "add --files");
-        AssertRejected(await system.RunServerToExitAsync("database", "--files", "scores"), "is still running");
+        AssertServerStartRejected(await system.RunServerToExitAsync("database"), "add --files");
+        AssertServerStartRejected(
+            await system.RunServerToExitAsync("database", "--files", "scores"),
+            "is still running"
+        );
 
-        system.Store = "replicated";
+        system.StoreName = "replicated";
         await system.RestartAllAsync();
         var tally = await system.CallAsync(system.DatabaseAddress, "query_medal_tally_by_team/Gaul");
         Assert.Equal(1, (int?)tally?["medals"]?["Gold"]);
     }
 
-    private static void AssertRejected(ProcessResult server, string advice)
+    private static void AssertServerStartRejected(ProcessResult server, string advice)
     {
         Assert.Equal(1, server.ExitCode);
         Assert.Empty(server.OutputLines);
@@ -81,8 +84,8 @@ public sealed class FileStoreProcessTests(FileStoreProcessTests.FileStoreFixture
 
     private sealed class SwitchableStoreFixture : OlympicsClusterFixture
     {
-        public string Store { get; set; } = "files";
+        public string StoreName { get; set; } = "files";
 
-        protected override IReadOnlyList<string> ServerArguments => ["--store", Store, "--files", "scores"];
+        protected override IReadOnlyList<string> ServerArguments => ["--store", StoreName, "--files", "scores"];
     }
 }

@@ -10,24 +10,24 @@ public sealed class ForeignClientTests
     public async Task A_Python_client_passes_every_check(string store)
     {
         await using var olympics = new NoRaffleFixture(frontEnds: 3, "--store", store, "--election_period", "1");
-        await RunScriptAsync(olympics, "olympics_client.py", checks: 8);
+        await RunPythonScriptAsync(olympics, "olympics_client.py", checks: 8);
     }
 
     [Fact]
     public async Task Foreign_front_end_joins_the_multicast_and_cannot_block_it()
     {
         await using var olympics = new NoRaffleFixture(frontEnds: 2);
-        await RunScriptAsync(olympics, "foreign_front_end.py", checks: 5);
+        await RunPythonScriptAsync(olympics, "foreign_front_end.py", checks: 5);
     }
 
-    private static async Task RunScriptAsync(OlympicsClusterFixture olympics, string script, int checks)
+    private static async Task RunPythonScriptAsync(OlympicsClusterFixture olympics, string script, int checks)
     {
         await olympics.InitializeAsync();
         await using var client = Python.StartScript(
             script,
             [],
             olympics.DispatcherAddress,
-            OlympicsClusterFixture.Secret
+            OlympicsClusterFixture.ScoreUpdateSecret
         );
         var result = await client.WaitForResultAsync();
         Assert.True(result.ExitCode == 0, string.Join('\n', result.ErrorLines));

@@ -21,7 +21,7 @@ public sealed class GroupMulticastTests
     /// <summary>A run of a front-end, with its own copy of the group.</summary>
     private sealed class SimulatedFrontEnd(int pid, long incarnation)
     {
-        public int Pid => pid;
+        public int FrontEndId => pid;
 
         public long Incarnation => incarnation;
 
@@ -29,7 +29,7 @@ public sealed class GroupMulticastTests
 
         public MulticastGroup Group { get; } = new();
 
-        public int AppliedCount { get; set; }
+        public int AppliedChangeCount { get; set; }
 
         /// <summary>What it delivered, by its place in the whole order.</summary>
         public Dictionary<long, LamportTimestamp> DeliveryLog { get; } = [];
@@ -93,7 +93,7 @@ public sealed class GroupMulticastTests
                 case < 200:
                     ApplyGroupChanges(
                         target,
-                        target.AppliedCount + _random.Next(_groupChanges.Count - target.AppliedCount + 1)
+                        target.AppliedChangeCount + _random.Next(_groupChanges.Count - target.AppliedChangeCount + 1)
                     );
                     break;
                 case < 400:
@@ -122,7 +122,7 @@ public sealed class GroupMulticastTests
         /// <summary>A front-end starts; if one with its number lives, it ends as its process does.</summary>
         private void StartFrontEnd(int pid)
         {
-            if (_liveFrontEnds.Find(frontEnd => frontEnd.Pid == pid) is { } earlier)
+            if (_liveFrontEnds.Find(frontEnd => frontEnd.FrontEndId == pid) is { } earlier)
             {
                 KillFrontEnd(earlier);
             }
@@ -159,9 +159,9 @@ public sealed class GroupMulticastTests
         private void ApplyGroupChanges(SimulatedFrontEnd frontEnd, int targetCount)
         {
             var joined = false;
-            while (frontEnd.AppliedCount < targetCount)
+            while (frontEnd.AppliedChangeCount < targetCount)
             {
-                frontEnd.Group.Apply(_groupChanges[frontEnd.AppliedCount++]);
+                frontEnd.Group.Apply(_groupChanges[frontEnd.AppliedChangeCount++]);
                 joined |= frontEnd.Group.LiveMembers.ContainsValue(frontEnd.Incarnation);
             }
 
@@ -171,7 +171,7 @@ public sealed class GroupMulticastTests
                 && (
                     joined
                     || _groupChanges
-                        .Take(frontEnd.AppliedCount)
+                        .Take(frontEnd.AppliedChangeCount)
                         .Any(change => change is GroupChange.Join join && join.Incarnation == frontEnd.Incarnation)
                 )
             )

@@ -6,7 +6,7 @@ namespace Ordo.Olympics.Tests;
 /// <summary>All servers of the games, each a process that can be killed; one set for all tests of a class.</summary>
 public class OlympicsClusterFixture : IAsyncLifetime
 {
-    public const string Secret = "3f7ec58a7fb3617730d1d458de624044";
+    public const string ScoreUpdateSecret = "3f7ec58a7fb3617730d1d458de624044";
 
     public const int PortCount = 240; // For each server one, one 100 above for its member's peers, and one 200 above for clients of that.
 
@@ -16,7 +16,7 @@ public class OlympicsClusterFixture : IAsyncLifetime
     private const int ConcurrentClients = 4;
 
     private readonly TemporaryFolder _folder = new();
-    private readonly Dictionary<string, TestProcess> _servers = [];
+    private readonly Dictionary<string, TestProcess> _serverProcesses = [];
     private readonly PeerClient _peerClient = new(timeoutSeconds: 10);
     private readonly int _basePort = FreePorts.AllocateRange(PortCount);
 
@@ -39,23 +39,23 @@ public class OlympicsClusterFixture : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         ServerNames.ToList().ForEach(StartServer);
-        await Task.WhenAll(_servers.Values.Select(WaitUntilStartedAsync));
+        await Task.WhenAll(_serverProcesses.Values.Select(WaitUntilStartedAsync));
         await WaitUntilAllRegisteredAsync();
     }
 
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(_servers.Values.Select(server => server.DisposeAsync().AsTask()));
+        await Task.WhenAll(_serverProcesses.Values.Select(server => server.DisposeAsync().AsTask()));
         _peerClient.Dispose();
         _folder.Dispose();
         GC.SuppressFinalize(this);
     }
 
-    public Task KillServerAsync(string name) => _servers[name].KillAsync();
+    public Task KillServerAsync(string name) => _serverProcesses[name].KillAsync();
 
-    public int GetProcessId(string name) => _servers[name].Id;
+    public int GetProcessId(string name) => _serverProcesses[name].ProcessId;
 
-    public IReadOnlyList<string> GetOutputLines(string name) => _servers[name].OutputLines;
+    public IReadOnlyList<string> GetOutputLines(string name) => _serverProcesses[name].OutputLines;
 
     public async Task KillAndRestartServerAsync(string name)
     {
@@ -97,10 +97,10 @@ public class OlympicsClusterFixture : IAsyncLifetime
         async Task AddMedalsAsync()
         {
             await using var cacofonix = new OlympicsClient(DispatcherAddress, TextWriter.Null);
-            string[] request = ["incrementMedalTally", "Gaul", "Gold", Secret];
+            string[] request = ["incrementMedalTally", "Gaul", "Gold", ScoreUpdateSecret];
             while (!scenario.IsCompleted)
             {
-                var response = await cacofonix.CallAsync(
+                var response = await cacofonix.CallFrontEndAsync(
                     isIdempotent: false,
                     TestContext.Current.CancellationToken,
                     request
@@ -112,9 +112,9 @@ public class OlympicsClusterFixture : IAsyncLifetime
 
     public async Task RestartServerAsync(string name)
     {
-        await _servers[name].DisposeAsync();
+        await _serverProcesses[name].DisposeAsync();
         StartServer(name);
-        await WaitUntilStartedAsync(_servers[name]);
+        await WaitUntilStartedAsync(_serverProcesses[name]);
     }
 
     /// <summary>Runs a server with other options than the rest, and waits until it exits.</summary>
@@ -127,7 +127,7 @@ public class OlympicsClusterFixture : IAsyncLifetime
     /// <summary>Kills all servers and starts them again with the current options.</summary>
     public async Task RestartAllAsync()
     {
-        await Task.WhenAll(_servers.Values.Select(server => server.DisposeAsync().AsTask()));
+        await Task.WhenAll(_serverProcesses.Values.Select(server => server.DisposeAsync().AsTask()));
         await InitializeAsync();
     }
 
@@ -157,7 +157,7 @@ public class OlympicsClusterFixture : IAsyncLifetime
     private string DescribeServers() =>
         string.Join(
             '\n',
-            _servers.Select(server =>
+            _serverProcesses.Select(server =>
                 $"{server.Key} {(server.Value.ExitCodeTask.IsCompleted ? "has exited" : "is running")}: "
                 + string.Join(" | ", server.Value.ErrorLines.TakeLast(10))
             )
@@ -166,7 +166,7 @@ public class OlympicsClusterFixture : IAsyncLifetime
     private static Task WaitUntilStartedAsync(TestProcess server) =>
         server.WaitForOutputLineAsync(line => line.StartsWith("Starting", StringComparison.Ordinal));
 
-    private void StartServer(string name) => _servers[name] = StartProcess(name, ServerArguments);
+    private void StartServer(string name) => _serverProcesses[name] = StartProcess(name, ServerArguments);
 
     private TestProcess StartProcess(string name, IReadOnlyList<string> options) =>
         TestProcess.StartOrdo(

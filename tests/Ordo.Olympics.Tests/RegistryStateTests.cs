@@ -64,7 +64,7 @@ public sealed class RegistryStateTests
         {
             SendHeartbeat(_registry, 2);
             _ = second == 0 ? SendHeartbeat(_registry, 1) : null;
-            Assert.Equal(second == 3 ? 1 : 0, TickDetector(detector));
+            Assert.Equal(second == 3 ? 1 : 0, TickDetectorAndCountChanges(detector));
         }
 
         Assert.Equal(["a:2"], _registry.Ring.Select(server => server.Address));
@@ -98,11 +98,11 @@ public sealed class RegistryStateTests
         Assert.NotNull(_registry.Apply(new RegistryChange.AcquireElectionLock()));
         for (var second = 0; second < 10; second++)
         {
-            Assert.Equal(0, TickDetector(detector));
+            Assert.Equal(0, TickDetectorAndCountChanges(detector));
             Assert.Null(_registry.Apply(new RegistryChange.AcquireElectionLock()));
         }
 
-        Assert.Equal(1, TickDetector(detector));
+        Assert.Equal(1, TickDetectorAndCountChanges(detector));
         Assert.NotNull(_registry.Apply(new RegistryChange.AcquireElectionLock()));
         _registry.Apply(new RegistryChange.ReleaseElectionLock(Election: 1)); // The late word of the first one.
         Assert.Null(_registry.Apply(new RegistryChange.AcquireElectionLock()));
@@ -122,7 +122,7 @@ public sealed class RegistryStateTests
     private static string? SendHeartbeat(RegistryState servers, int port, long incarnation = 1) =>
         servers.Apply(new RegistryChange.Heartbeat(new ServerEntry($"a:{port}", ServerTier.FrontEnd, incarnation, 0)));
 
-    private int TickDetector(FailureDetector detector)
+    private int TickDetectorAndCountChanges(FailureDetector detector)
     {
         var changes = detector.Tick(_registry);
         changes.ToList().ForEach(change => _registry.Apply(change));

@@ -10,19 +10,19 @@ namespace Ordo.Olympics.Tests;
 public sealed class ReplicatedScoresTests : IAsyncLifetime
 {
     private OrdoTestMember _member = null!;
-    private IReplica<Scoreboard> _scoreboard = null!;
+    private IReplica<Scoreboard> _scoreboardReplica = null!;
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public async ValueTask InitializeAsync()
     {
         _member = await OrdoTestMember.StartAsync();
-        _scoreboard = await _member.Client.GetTopic("olympics").JoinAsync<Scoreboard>();
+        _scoreboardReplica = await _member.Client.GetTopic("olympics").JoinAsync<Scoreboard>();
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _scoreboard.DisposeAsync();
+        await _scoreboardReplica.DisposeAsync();
         await _member.DisposeAsync();
     }
 
@@ -30,7 +30,7 @@ public sealed class ReplicatedScoresTests : IAsyncLifetime
     public async Task Pull_mode_serves_the_cached_score_until_the_interval_elapses()
     {
         var time = new FakeTimeProvider();
-        var store = new ReplicatedScoreStore(_scoreboard, TimeSpan.FromSeconds(2), time);
+        var store = new ReplicatedScoreStore(_scoreboardReplica, TimeSpan.FromSeconds(2), time);
         await SetScoreAsync("Luge", 1);
         Assert.Equal(1, (await store.ReadRowAsync("Luge"))!["Gaul"].Value);
         await SetScoreAsync("Luge", 2);
@@ -47,8 +47,8 @@ public sealed class ReplicatedScoresTests : IAsyncLifetime
             .JoinAsync<ReplicatedMulticastGroup>(cancellationToken: Cancellation);
         var multicast = new MulticastLoop(3, "", group, usesClusterLog: true);
         using var stop = new CancellationTokenSource();
-        var reportLoop = multicast.LogRequestCountsAsync(stop.Token);
-        Enumerable.Range(0, 250).ToList().ForEach(_ => multicast.AddRequest());
+        var reportLoop = multicast.ReportRequestCountsToClusterAsync(stop.Token);
+        Enumerable.Range(0, 250).ToList().ForEach(_ => multicast.AddClientRequest());
         await Eventually.TrueAsync("two requests may win", () => multicast.ClusterLogRaffle.Raffle.Entries.Count == 2);
         Assert.Equal(("(100, 3)", "(200, 3)"), (multicast.ChooseRaffleWinner(0), multicast.ChooseRaffleWinner(0.5)));
         await multicast.CommitRaffleDrawAsync();
@@ -58,7 +58,7 @@ public sealed class ReplicatedScoresTests : IAsyncLifetime
     }
 
     private Task<bool> SetScoreAsync(string eventName, long score) =>
-        _scoreboard.SubmitAsync(
+        _scoreboardReplica.SubmitAsync(
             new ScoreChange(
                 eventName,
                 new Dictionary<string, ScoreCell> { ["Gaul"] = new(score, "5.0"), ["Rome"] = new(score, "5.0") }

@@ -15,21 +15,21 @@ public sealed class ScoreExporterTests : IAsyncLifetime
 
     private readonly MemoryDisk _disk = new();
     private OrdoTestMember _member = null!;
-    private IReplica<Scoreboard> _scoreboard = null!;
+    private IReplica<Scoreboard> _scoreboardReplica = null!;
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    private long ReplicatedGoldCount => _scoreboard.Read(state => state.Rows["Gaul"]["Gold"].Value);
+    private long ReplicatedGoldCount => _scoreboardReplica.Read(state => state.Rows["Gaul"]["Gold"].Value);
 
     public async ValueTask InitializeAsync()
     {
         _member = await OrdoTestMember.StartAsync();
-        _scoreboard = await _member.Client.GetTopic("olympics").JoinAsync<Scoreboard>();
+        _scoreboardReplica = await _member.Client.GetTopic("olympics").JoinAsync<Scoreboard>();
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _scoreboard.DisposeAsync();
+        await _scoreboardReplica.DisposeAsync();
         await _member.DisposeAsync();
     }
 
@@ -42,7 +42,7 @@ public sealed class ScoreExporterTests : IAsyncLifetime
 
         await ImportAndExportAsync(_disk);
 
-        Assert.Equal((5, 5), (ReplicatedGoldCount, ReadGoldFromFile(_disk)));
+        Assert.Equal((5, 5), (ReplicatedGoldCount, ReadGoldCountFromFile(_disk)));
     }
 
     [Fact]
@@ -54,7 +54,7 @@ public sealed class ScoreExporterTests : IAsyncLifetime
 
         await ImportAndExportAsync(_disk);
 
-        Assert.Equal((5, 5), (ReplicatedGoldCount, ReadGoldFromFile(_disk)));
+        Assert.Equal((5, 5), (ReplicatedGoldCount, ReadGoldCountFromFile(_disk)));
     }
 
     [Theory]
@@ -73,11 +73,11 @@ public sealed class ScoreExporterTests : IAsyncLifetime
 
         var error = await Assert.ThrowsAsync<CommandException>(() => ImportAndExportAsync(_disk));
         Assert.Contains($"{GaulMedalFileName} and the replicated store both", error.Message, StringComparison.Ordinal);
-        Assert.Equal((2, wasExported ? 5 : 4), (ReplicatedGoldCount, ReadGoldFromFile(_disk)));
+        Assert.Equal((2, wasExported ? 5 : 4), (ReplicatedGoldCount, ReadGoldCountFromFile(_disk)));
 
         _disk.DeleteFile(GaulMedalFileName);
         await ImportAndExportAsync(_disk);
-        Assert.Equal((2, 2), (ReplicatedGoldCount, ReadGoldFromFile(_disk)));
+        Assert.Equal((2, 2), (ReplicatedGoldCount, ReadGoldCountFromFile(_disk)));
     }
 
     [Fact]
@@ -85,22 +85,24 @@ public sealed class ScoreExporterTests : IAsyncLifetime
     {
         await AddGoldToClusterAsync(5);
         await ImportAndExportAsync(_disk);
-        await _scoreboard.DisposeAsync();
-        _scoreboard = await _member.Client.GetTopic("other").JoinAsync<Scoreboard>(cancellationToken: Cancellation);
+        await _scoreboardReplica.DisposeAsync();
+        _scoreboardReplica = await _member
+            .Client.GetTopic("other")
+            .JoinAsync<Scoreboard>(cancellationToken: Cancellation);
         await AddGoldToClusterAsync(1);
 
         await Assert.ThrowsAsync<CommandException>(() => ImportAndExportAsync(_disk));
 
-        Assert.Equal((1, 5), (ReplicatedGoldCount, ReadGoldFromFile(_disk)));
+        Assert.Equal((1, 5), (ReplicatedGoldCount, ReadGoldCountFromFile(_disk)));
     }
 
     [Fact]
     public void Import_does_not_overwrite_a_concurrent_update()
     {
         var board = new Scoreboard();
-        board.Apply(CreateGoldMedals(1));
-        var import = CreateGoldMedals(5) with { Kind = ScoreChangeKind.Import, Expected = board.Rows["Gaul"] };
-        board.Apply(CreateGoldMedals(1));
+        board.Apply(CreateGoldMedalChange(1));
+        var import = CreateGoldMedalChange(5) with { Kind = ScoreChangeKind.Import, Expected = board.Rows["Gaul"] };
+        board.Apply(CreateGoldMedalChange(1));
 
         Assert.False(board.Apply(import));
         Assert.Equal(2, board.Rows["Gaul"]["Gold"].Value);
@@ -115,7 +117,7 @@ public sealed class ScoreExporterTests : IAsyncLifetime
             var (disk, random) = (new MemoryDisk(), new SeededRandom(seed));
             using (var directory = new ScoreDirectory(disk))
             {
-                var exporter = await ScoreExporter.ImportChangedFilesAsync(directory, _scoreboard, Cancellation);
+                var exporter = await ScoreExporter.ImportChangedFilesAsync(directory, _scoreboardReplica, Cancellation);
                 exporter.ExportChangedRows();
                 var operationsPerExport = (int)disk.OperationCount;
                 await AddGoldToClusterAsync(1);
@@ -128,7 +130,7 @@ public sealed class ScoreExporterTests : IAsyncLifetime
             var expected = ReplicatedGoldCount;
             var error = await Record.ExceptionAsync(() => ImportAndExportAsync(disk));
             Assert.True(error is null, $"Seed {seed}: {error?.Message}");
-            Assert.Equal((seed, expected, expected), (seed, ReplicatedGoldCount, ReadGoldFromFile(disk)));
+            Assert.Equal((seed, expected, expected), (seed, ReplicatedGoldCount, ReadGoldCountFromFile(disk)));
         }
     }
 
@@ -138,9 +140,9 @@ public sealed class ScoreExporterTests : IAsyncLifetime
         using var folder = new TemporaryFolder();
         using var directory = ScoreDirectory.Open(folder.Path);
         using var stop = new CancellationTokenSource();
-        var running = (await ScoreExporter.ImportChangedFilesAsync(directory, _scoreboard, Cancellation)).RunAsync(
-            stop.Token
-        );
+        var running = (
+            await ScoreExporter.ImportChangedFilesAsync(directory, _scoreboardReplica, Cancellation)
+        ).RunAsync(stop.Token);
 
         await AddGoldToClusterAsync(1);
 
@@ -161,28 +163,28 @@ public sealed class ScoreExporterTests : IAsyncLifetime
     }
 
     /// <summary>All updates have the same time, because the comparison must not depend on clocks.</summary>
-    private static ScoreChange CreateGoldMedals(int count) =>
+    private static ScoreChange CreateGoldMedalChange(int count) =>
         new("Gaul", new Dictionary<string, ScoreCell> { ["Gold"] = new(count, "5.0") }, ScoreChangeKind.Add);
 
-    private static long ReadGoldFromFile(IDisk disk)
+    private static long ReadGoldCountFromFile(IDisk disk)
     {
         using var directory = new ScoreDirectory(disk);
         return directory.LoadRow(ScoreFile.All.Single(file => file.FileName == GaulMedalFileName))!["Gold"].Value;
     }
 
     private Task<bool> AddGoldToClusterAsync(int count) =>
-        _scoreboard.SubmitAsync(CreateGoldMedals(count), Cancellation);
+        _scoreboardReplica.SubmitAsync(CreateGoldMedalChange(count), Cancellation);
 
     private async Task AddGoldToFileStoreAsync(int count)
     {
         using var directory = new ScoreDirectory(_disk);
-        await new FileScoreStore(directory, TimeProvider.System).WriteAsync(CreateGoldMedals(count));
+        await new FileScoreStore(directory, TimeProvider.System).WriteAsync(CreateGoldMedalChange(count));
     }
 
     private async Task ImportAndExportAsync(IDisk disk)
     {
         using var directory = new ScoreDirectory(disk);
-        var exporter = await ScoreExporter.ImportChangedFilesAsync(directory, _scoreboard, Cancellation);
+        var exporter = await ScoreExporter.ImportChangedFilesAsync(directory, _scoreboardReplica, Cancellation);
         exporter.ExportChangedRows();
     }
 }

@@ -19,7 +19,7 @@ public sealed class ScoreboardPageTests(ChromiumFixture chromium, OlympicsUpFixt
         await page.GetByRole(AriaRole.Button, new() { Name = "Kill Front-end 0" }).ClickAsync();
         await Expect(page.Locator("#state")).ToHaveTextAsync($"live from {olympics.GetFrontEndAddress(1)}");
         await Eventually.TrueAsync("a score is set", async () =>
-            $"{(await olympics.CallAsync(1, $"setScore/Luge/3/4711/{OlympicsClusterFixture.Secret}"))?["response"]}"
+            $"{(await olympics.CallAsync(1, $"setScore/Luge/3/4711/{OlympicsClusterFixture.ScoreUpdateSecret}"))?["response"]}"
             == "success"
         );
         await Expect(page.Locator("#scores")).ToContainTextAsync("4711");
@@ -36,7 +36,7 @@ public sealed class ScoreboardPageTests(ChromiumFixture chromium, OlympicsUpFixt
         await page.GetByLabel("Your secret").FillAsync("guess");
         await page.Keyboard.PressAsync("Enter");
         await Expect(page.Locator("#result")).ToHaveTextAsync("That is not the secret.");
-        await page.GetByLabel("Your secret").FillAsync(OlympicsClusterFixture.Secret);
+        await page.GetByLabel("Your secret").FillAsync(OlympicsClusterFixture.ScoreUpdateSecret);
         await page.Keyboard.PressAsync("Enter");
         await page.GetByRole(AriaRole.Button, new() { Name = "Silver for Rome" }).ClickAsync();
         await Expect(page.Locator("#result")).ToHaveTextAsync("Silver for Rome.");
@@ -77,7 +77,7 @@ public sealed class ScoreboardPageTests(ChromiumFixture chromium, OlympicsUpFixt
         await page.Clock.RunForAsync(100); // Long enough for the timer that sends the requests.
 
         await page.GotoAsync($"http://{olympics.GetFrontEndAddress(0)}/cacofonix");
-        await page.GetByLabel("Your secret").FillAsync(OlympicsClusterFixture.Secret);
+        await page.GetByLabel("Your secret").FillAsync(OlympicsClusterFixture.ScoreUpdateSecret);
         await page.RunAndWaitForResponseAsync(() => page.Keyboard.PressAsync("Enter"), "**/signIn/*");
         await page.UnrouteAllAsync();
         await Expect(page.Locator("#result")).ToHaveTextAsync("Signed in.");
@@ -107,7 +107,9 @@ public sealed class ScoreboardPageTests(ChromiumFixture chromium, OlympicsUpFixt
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         http.DefaultRequestHeaders.Add(header, value);
-        var url = new Uri($"http://{olympics.GetFrontEndAddress(0)}/setScore/Luge/1/2/{OlympicsClusterFixture.Secret}");
+        var url = new Uri(
+            $"http://{olympics.GetFrontEndAddress(0)}/setScore/Luge/1/2/{OlympicsClusterFixture.ScoreUpdateSecret}"
+        );
         using var response = await http.GetAsync(url, TestContext.Current.CancellationToken);
         Assert.Equal(403, (int)response.StatusCode);
     }

@@ -60,10 +60,13 @@ public sealed class ServerFailureTests(OlympicsClusterFixture olympics) : IClass
             })
         );
         await listener.StartAsync(TestContext.Current.CancellationToken);
-        await olympics.CallAsync(olympics.FrontEndAddresses[0], $"registerClient/127.0.0.1:{listener.Port}/Luge");
+        await olympics.CallAsync(
+            olympics.FrontEndAddresses[0],
+            $"registerClient/127.0.0.1:{listener.FirstHttpPort}/Luge"
+        );
         await olympics.KillServerAsync("frontend 0");
         await Eventually.TrueAsync("a score is set", async () =>
-            $"{(await olympics.CallAsync(olympics.FrontEndAddresses[1], $"setScore/Luge/4/5/{OlympicsClusterFixture.Secret}"))?["response"]}"
+            $"{(await olympics.CallAsync(olympics.FrontEndAddresses[1], $"setScore/Luge/4/5/{OlympicsClusterFixture.ScoreUpdateSecret}"))?["response"]}"
             == "success"
         );
         await Eventually.TrueAsync("it is told", () => received.Contains("pushUpdate/Luge/4/5"));

@@ -8,7 +8,7 @@ public sealed class SmokeTests(OlympicsUpFixture olympics) : IClassFixture<Olymp
     {
         var written = await olympics.CallAsync(
             frontEnd: 0,
-            $"setScore/Stone%20Curling/3/7/{OlympicsClusterFixture.Secret}"
+            $"setScore/Stone%20Curling/3/7/{OlympicsClusterFixture.ScoreUpdateSecret}"
         );
         Assert.Equal("""{"response":"success"}""", written?.ToJsonString());
 

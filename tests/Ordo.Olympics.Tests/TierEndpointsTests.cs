@@ -16,14 +16,14 @@ namespace Ordo.Olympics.Tests;
 /// </summary>
 public sealed class TierEndpointsTests : IAsyncLifetime
 {
-    private const string Secret = "3f7ec58a7fb3617730d1d458de624044";
+    private const string ScoreUpdateSecret = "3f7ec58a7fb3617730d1d458de624044";
 
     private readonly PeerClient _peerClient = new(timeoutSeconds: Eventually.DefaultTimeout.TotalSeconds);
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private readonly List<IAsyncDisposable> _disposables = [];
     private readonly List<string> _frontEndAddresses = [];
     private readonly CancellationTokenSource _stop = new();
-    private readonly FakeTimeProvider _time = new();
+    private readonly FakeTimeProvider _timeProvider = new();
     private string _databaseAddress = "";
     private string _dispatcherAddress = "";
 
@@ -95,7 +95,9 @@ public sealed class TierEndpointsTests : IAsyncLifetime
     {
         Assert.Equal(
             """{"response":"success"}""",
-            (await CallAsync(_frontEndAddresses[0], $"/setScore/Stone%20Curling/3/7/{Secret}/")).ToJsonString()
+            (
+                await CallAsync(_frontEndAddresses[0], $"/setScore/Stone%20Curling/3/7/{ScoreUpdateSecret}/")
+            ).ToJsonString()
         );
         var response = await CallAsync(_frontEndAddresses[0], "getScore/Stone%20Curling");
         Assert.Equal("""{"Gaul":7,"Rome":3}""", response["scores"]!.ToJsonString());
@@ -108,9 +110,11 @@ public sealed class TierEndpointsTests : IAsyncLifetime
         await Task.WhenAll(
             Enumerable
                 .Range(0, 1000)
-                .Select(number => CallAsync(_frontEndAddresses[number % 2], $"incrementMedalTally/Gaul/gold/{Secret}"))
+                .Select(number =>
+                    CallAsync(_frontEndAddresses[number % 2], $"incrementMedalTally/Gaul/gold/{ScoreUpdateSecret}")
+                )
         );
-        await CallAsync(_databaseAddress, $"increment_medal_tally/Gaul/Gold/{Secret}/1795173585.5");
+        await CallAsync(_databaseAddress, $"increment_medal_tally/Gaul/Gold/{ScoreUpdateSecret}/1795173585.5");
         var response = await CallAsync(_databaseAddress, "query_medal_tally_by_team/Gaul");
         Assert.Equal(
             (1001, "1795173585.500000"),
@@ -121,9 +125,9 @@ public sealed class TierEndpointsTests : IAsyncLifetime
     [Theory]
     [InlineData("getMedalTally/Gual", "Invalid team 'Gual'")]
     [InlineData("getScore/<script>", "Invalid game '<script>'")]
-    [InlineData("incrementMedalTally/Gaul/Tin/" + Secret, "Invalid Medal: 'Tin'")]
+    [InlineData("incrementMedalTally/Gaul/Tin/" + ScoreUpdateSecret, "Invalid Medal: 'Tin'")]
     [InlineData("incrementMedalTally/Gaul/Gold/guess", "Authentication Failed 'guess'")]
-    [InlineData("setScore/Luge/-1/2/" + Secret, "Invalid Request '-1'")]
+    [InlineData("setScore/Luge/-1/2/" + ScoreUpdateSecret, "Invalid Request '-1'")]
     [InlineData("getScore", "Invalid Request '/getScore'")]
     [InlineData("toString", "Invalid Request '/toString'")]
     [InlineData("", "Invalid Request '/'")]
@@ -132,7 +136,7 @@ public sealed class TierEndpointsTests : IAsyncLifetime
         var pendingResponse = CallAsync(_frontEndAddresses[0], request);
         await Eventually.TrueAsync("it is answered", () =>
         {
-            _time.Advance(TimeSpan.FromSeconds(1)); // A wrong secret has to wait.
+            _timeProvider.Advance(TimeSpan.FromSeconds(1)); // A wrong secret has to wait.
             return pendingResponse.IsCompleted;
         });
         var response = await pendingResponse;
@@ -143,11 +147,14 @@ public sealed class TierEndpointsTests : IAsyncLifetime
     public async Task Wrong_secret_delays_only_its_own_request()
     {
         var guess = CallAsync(_frontEndAddresses[0], "signIn/guess");
-        Assert.Equal("success", (string)(await CallAsync(_frontEndAddresses[0], $"signIn/{Secret}"))["response"]!);
+        Assert.Equal(
+            "success",
+            (string)(await CallAsync(_frontEndAddresses[0], $"signIn/{ScoreUpdateSecret}"))["response"]!
+        );
         Assert.False(guess.IsCompleted);
         await Eventually.TrueAsync("the guess is answered", () =>
         {
-            _time.Advance(TimeSpan.FromSeconds(1));
+            _timeProvider.Advance(TimeSpan.FromSeconds(1));
             return guess.IsCompleted;
         });
     }
@@ -168,7 +175,7 @@ public sealed class TierEndpointsTests : IAsyncLifetime
 
     private static string AllocateAddress() => $"127.0.0.1:{FreePorts.AllocateTcp()}";
 
-    private ScoreService CreateScoreService(IScoreStore store) => new(store, Secret, _time);
+    private ScoreService CreateScoreService(IScoreStore store) => new(store, ScoreUpdateSecret, _timeProvider);
 
     private async Task<ReplicatedScoreStore> OpenReplicatedStoreAsync(IOrdoClient client)
     {

@@ -104,7 +104,7 @@ public sealed class TotallyOrderedMulticastTests
         [
             .. MemberIds.Select(n => CreateMember(n, GroupSize)),
         ];
-        private readonly List<List<string>> _delivered = [.. MemberIds.Select(_ => new List<string>())];
+        private readonly List<List<string>> _deliveredByMember = [.. MemberIds.Select(_ => new List<string>())];
         private readonly Dictionary<(int From, int To), List<object>> _channels = MemberIds
             .SelectMany(from => GetOtherMembers(from).Select(to => (from, to)))
             .ToDictionary(pair => pair, _ => new List<object>());
@@ -143,7 +143,7 @@ public sealed class TotallyOrderedMulticastTests
             }
 
             var expected = sent.OrderBy(message => message.Timestamp).Select(message => message.Payload).ToList();
-            return _delivered.TrueForAll(expected.SequenceEqual);
+            return _deliveredByMember.TrueForAll(expected.SequenceEqual);
         }
 
         private static IEnumerable<int> GetOtherMembers(int self) => MemberIds.Where(member => member != self);
@@ -183,7 +183,7 @@ public sealed class TotallyOrderedMulticastTests
                 _members[to].ReceiveAck((MulticastAck)packet);
             }
 
-            _delivered[to].AddRange(DeliverAll(_members[to]));
+            _deliveredByMember[to].AddRange(DeliverAll(_members[to]));
         }
     }
 }

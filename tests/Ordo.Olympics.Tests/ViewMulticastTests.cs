@@ -22,8 +22,8 @@ public sealed class ViewMulticastTests
         private readonly SeededRandom _random;
         private readonly int _memberCount;
         private readonly List<ViewMulticast> _members = [];
-        private readonly List<List<LamportTimestamp>> _delivered = [];
-        private readonly List<LamportTimestamp> _submitted = [];
+        private readonly List<List<LamportTimestamp>> _deliveredByMember = [];
+        private readonly List<LamportTimestamp> _submittedRequests = [];
         private readonly Dictionary<(int From, int To), Queue<GroupMessage?>> _channels = [];
         private readonly HashSet<int> _crashedMembers = [];
 
@@ -34,7 +34,7 @@ public sealed class ViewMulticastTests
             for (var pid = 0; pid < _memberCount; pid++)
             {
                 _members.Add(new ViewMulticast([.. Enumerable.Range(0, _memberCount)], pid));
-                _delivered.Add([]);
+                _deliveredByMember.Add([]);
                 for (var other = 0; other < _memberCount; other++)
                 {
                     _channels[(pid, other)] = [];
@@ -55,7 +55,7 @@ public sealed class ViewMulticastTests
                         var pid = PickRandom(LiveMembers);
                         var count = 1 + _random.Next(3);
                         var timestamp = _members[pid].MulticastRequests(count);
-                        _submitted.AddRange(
+                        _submittedRequests.AddRange(
                             Enumerable.Range(0, count).Select(index => timestamp with { Time = timestamp.Time + index })
                         );
                         CollectOutput(pid);
@@ -118,7 +118,7 @@ public sealed class ViewMulticastTests
         private void CollectOutput(int pid)
         {
             var machine = _members[pid];
-            _delivered[pid].AddRange(machine.Delivered);
+            _deliveredByMember[pid].AddRange(machine.Delivered);
             machine.Delivered.Clear();
             foreach (var other in LiveMembers.Where(other => other != pid))
             {
@@ -130,22 +130,24 @@ public sealed class ViewMulticastTests
 
         private void AssertInvariants()
         {
-            var longest = _delivered[LiveMembers.First()];
+            var longest = _deliveredByMember[LiveMembers.First()];
             Assert.True(longest.SequenceEqual(longest.Order()), $"seed {_seed}: not in the order of the stamps");
             foreach (var pid in Enumerable.Range(0, _memberCount))
             {
                 Assert.True(
-                    longest.Take(_delivered[pid].Count).SequenceEqual(_delivered[pid]),
+                    longest.Take(_deliveredByMember[pid].Count).SequenceEqual(_deliveredByMember[pid]),
                     $"seed {_seed}: {pid} has another order"
                 );
                 Assert.True(
-                    _crashedMembers.Contains(pid) || _delivered[pid].Count == longest.Count,
+                    _crashedMembers.Contains(pid) || _deliveredByMember[pid].Count == longest.Count,
                     $"seed {_seed}: {pid} lacks some"
                 );
             }
 
             Assert.True(
-                _submitted.Where(timestamp => !_crashedMembers.Contains(timestamp.Sender)).All(longest.Contains),
+                _submittedRequests
+                    .Where(timestamp => !_crashedMembers.Contains(timestamp.Sender))
+                    .All(longest.Contains),
                 $"seed {_seed}: a request of the living is lost"
             );
         }

@@ -61,5 +61,5 @@ public sealed class ClusterCliOptionsTests : IDisposable
     }
 
     private ParseResult Parse(params string[] arguments) =>
-        new RootCommand { _options.DataDirectoryOption, _options.ServerOption }.Parse(arguments);
+        new RootCommand { _options.DataDirectoryOption, _options.ExternalClusterOption }.Parse(arguments);
 }

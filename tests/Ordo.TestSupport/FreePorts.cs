@@ -22,7 +22,7 @@ public static class FreePorts
     /// </summary>
     private const int PortsPerBlock = 500;
 
-    private const int BlockCount = (MaxPortExclusive - MinPort) / PortsPerBlock;
+    private const int PortBlockCount = (MaxPortExclusive - MinPort) / PortsPerBlock;
 
     private static readonly Lock AllocationLock = new();
 
@@ -30,7 +30,7 @@ public static class FreePorts
     /// A file that is held open says to the others that its block is taken; the system closes it with this process,
     /// however that ends.
     /// </summary>
-    private static readonly List<FileStream> LockFiles = [];
+    private static readonly List<FileStream> PortBlockLockFiles = [];
 
     private static readonly string LockDirectory = Path.Combine(
         Path.GetTempPath(),
@@ -38,9 +38,9 @@ public static class FreePorts
     );
 
     private static int _nextPort;
-    private static int _blockEnd;
+    private static int _portBlockEnd;
     private static int _nextPairedPort;
-    private static int _pairedBlockEnd;
+    private static int _pairedPortBlockEnd;
 
     /// <summary>A port for a listener of TCP.</summary>
     public static int AllocateTcp() => AllocateRange(1);
@@ -61,10 +61,10 @@ public static class FreePorts
         {
             while (true)
             {
-                if (_nextPairedPort + count > _pairedBlockEnd)
+                if (_nextPairedPort + count > _pairedPortBlockEnd)
                 {
                     _nextPairedPort = ClaimPortBlock(distance);
-                    _pairedBlockEnd = _nextPairedPort + PortsPerBlock;
+                    _pairedPortBlockEnd = _nextPairedPort + PortsPerBlock;
                 }
 
                 var first = _nextPairedPort;
@@ -87,10 +87,10 @@ public static class FreePorts
         {
             while (true)
             {
-                if (_nextPort + count > _blockEnd)
+                if (_nextPort + count > _portBlockEnd)
                 {
                     _nextPort = ClaimPortBlock();
-                    _blockEnd = _nextPort + PortsPerBlock;
+                    _portBlockEnd = _nextPort + PortsPerBlock;
                 }
 
                 var first = _nextPort;
@@ -106,10 +106,10 @@ public static class FreePorts
     /// <param name="pairDistance">How far below it another block is to be claimed as well; 0 for none.</param>
     private static int ClaimPortBlock(int pairDistance = 0)
     {
-        var start = Random.Shared.Next(BlockCount);
-        for (var i = 0; i < BlockCount; i++)
+        var start = Random.Shared.Next(PortBlockCount);
+        for (var i = 0; i < PortBlockCount; i++)
         {
-            var first = MinPort + ((start + i) % BlockCount * PortsPerBlock);
+            var first = MinPort + ((start + i) % PortBlockCount * PortsPerBlock);
             if (
                 first - pairDistance >= MinPort
                 && TryClaimPortBlock(first)
@@ -130,7 +130,7 @@ public static class FreePorts
         try
         {
             Directory.CreateDirectory(LockDirectory);
-            LockFiles.Add(
+            PortBlockLockFiles.Add(
                 new FileStream(
                     Path.Combine(LockDirectory, $"{first}"),
                     FileMode.OpenOrCreate,

@@ -30,18 +30,18 @@ public sealed class ManualTimeProvider : FakeTimeProvider
 
     public sealed class ManualTimer(TimeSpan dueTime, Action fire) : ITimer
     {
-        private readonly TaskCompletionSource _disposed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource _disposedSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public TimeSpan DueTime => dueTime;
 
         /// <summary>Completes when nobody waits for the timer any more.</summary>
-        public Task Disposed => _disposed.Task;
+        public Task DisposedTask => _disposedSignal.Task;
 
         public void Fire() => fire();
 
         public bool Change(TimeSpan dueTime, TimeSpan period) => true;
 
-        public void Dispose() => _disposed.TrySetResult();
+        public void Dispose() => _disposedSignal.TrySetResult();
 
         public ValueTask DisposeAsync()
         {

@@ -7,7 +7,7 @@ public sealed class TemporaryFolder : IDisposable
     public string Path { get; } = Directory.CreateTempSubdirectory("ordo-test-").FullName;
 
     /// <summary>The names of everything in it.</summary>
-    public IReadOnlyList<string> EntryNames =>
+    public IReadOnlyList<string> FileAndFolderNames =>
         [
             .. Directory
                 .EnumerateFileSystemEntries(Path)

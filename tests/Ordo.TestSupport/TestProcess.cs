@@ -23,9 +23,9 @@ public sealed class TestProcess : IAsyncDisposable
 
     private readonly Process _process;
     private readonly string _commandLine;
-    private readonly CapturedLines _standardOutput = new();
-    private readonly CapturedLines _standardError = new();
-    private int _nextLineIndex;
+    private readonly CapturedLines _standardOutputLines = new();
+    private readonly CapturedLines _standardErrorLines = new();
+    private int _nextOutputLineIndex;
 
     /// <summary>A limit of time ends these tests by SIGTERM, which is no exit of a process to .NET.</summary>
     private static readonly PosixSignalRegistration SigtermRegistration = PosixSignalRegistration.Create(
@@ -39,26 +39,26 @@ public sealed class TestProcess : IAsyncDisposable
     {
         _process = process;
         _commandLine = command;
-        Id = process.Id;
-        RunningProcesses[Id] = process;
-        process.OutputDataReceived += (_, line) => _standardOutput.Add(line.Data);
-        process.ErrorDataReceived += (_, line) => _standardError.Add(line.Data);
+        ProcessId = process.Id;
+        RunningProcesses[ProcessId] = process;
+        process.OutputDataReceived += (_, line) => _standardOutputLines.Add(line.Data);
+        process.ErrorDataReceived += (_, line) => _standardErrorLines.Add(line.Data);
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
         ExitCodeTask = MonitorExitAsync();
     }
 
     /// <summary>Its process id.</summary>
-    public int Id { get; }
+    public int ProcessId { get; }
 
     /// <summary>Its exit code, once it has ended and everything it printed was read.</summary>
     public Task<int> ExitCodeTask { get; }
 
     /// <summary>The lines of its standard output so far.</summary>
-    public IReadOnlyList<string> OutputLines => _standardOutput.Lines;
+    public IReadOnlyList<string> OutputLines => _standardOutputLines.Lines;
 
     /// <summary>The lines of its standard error so far.</summary>
-    public IReadOnlyList<string> ErrorLines => _standardError.Lines;
+    public IReadOnlyList<string> ErrorLines => _standardErrorLines.Lines;
 
     /// <summary>
     /// Starts a program in a working folder. Its standard input is open and empty. Ctrl-C and the end of a terminal
@@ -181,13 +181,13 @@ public sealed class TestProcess : IAsyncDisposable
     public async Task<string> WaitForOutputLineAsync(
         Func<string, bool> predicate,
         [CallerArgumentExpression(nameof(predicate))] string description = ""
-    ) => (await WaitForLineAsync(_standardOutput, 0, predicate, description)).Line;
+    ) => (await WaitForLineAsync(_standardOutputLines, 0, predicate, description)).Line;
 
     /// <summary>The first line of its standard error that is meant; waits for it.</summary>
     public async Task<string> WaitForErrorLineAsync(
         Func<string, bool> predicate,
         [CallerArgumentExpression(nameof(predicate))] string description = ""
-    ) => (await WaitForLineAsync(_standardError, 0, predicate, description)).Line;
+    ) => (await WaitForLineAsync(_standardErrorLines, 0, predicate, description)).Line;
 
     /// <summary>
     /// The first line of its output that is meant, behind the one that this gave before; waits for it.
@@ -197,8 +197,13 @@ public sealed class TestProcess : IAsyncDisposable
         [CallerArgumentExpression(nameof(predicate))] string description = ""
     )
     {
-        var (line, nextIndex) = await WaitForLineAsync(_standardOutput, _nextLineIndex, predicate, description);
-        _nextLineIndex = nextIndex;
+        var (line, nextIndex) = await WaitForLineAsync(
+            _standardOutputLines,
+            _nextOutputLineIndex,
+            predicate,
+            description
+        );
+        _nextOutputLineIndex = nextIndex;
         return line;
     }
 
@@ -263,7 +268,7 @@ public sealed class TestProcess : IAsyncDisposable
 
     private Task<int> SignalAsync(Action<int> signal)
     {
-        signal(Id);
+        signal(ProcessId);
         return WaitForExitAsync();
     }
 
@@ -306,7 +311,7 @@ public sealed class TestProcess : IAsyncDisposable
     private async Task<int> MonitorExitAsync()
     {
         await _process.WaitForExitAsync();
-        RunningProcesses.TryRemove(Id, out _);
+        RunningProcesses.TryRemove(ProcessId, out _);
         return _process.ExitCode;
     }
 }

@@ -20,7 +20,7 @@ public static partial class UnixProcess
         ReadProcFile($"/proc/{pid}/stat") is not { } stat || stat.Split(") ")[^1].StartsWith('Z');
 
     /// <summary>The processes that a process has started and that have not ended.</summary>
-    public static IReadOnlyList<int> GetChildren(int pid) =>
+    public static IReadOnlyList<int> GetChildProcessIds(int pid) =>
         [
             .. GetThreadDirectories(pid)
                 .SelectMany(thread =>
@@ -30,8 +30,8 @@ public static partial class UnixProcess
         ];
 
     /// <summary>The processes that a process has started, those that these have started, and so on.</summary>
-    public static IReadOnlyList<int> GetDescendants(int pid) =>
-        [.. GetChildren(pid).SelectMany(child => GetDescendants(child).Prepend(child))];
+    public static IReadOnlyList<int> GetDescendantProcessIds(int pid) =>
+        [.. GetChildProcessIds(pid).SelectMany(child => GetDescendantProcessIds(child).Prepend(child))];
 
     /// <summary>The command line of a process; empty when it is gone.</summary>
     public static string GetCommandLine(int pid) => (ReadProcFile($"/proc/{pid}/cmdline") ?? "").Replace('\0', ' ');

@@ -13,7 +13,7 @@ namespace Ordo.Benchmarks;
 internal static class BenchmarkCommands
 {
     private const string CommandLinePrefix = "dotnet run -c Release --project tools/Ordo.Benchmarks --";
-    private const int MaxIds = 100_000_000;
+    private const int MaxRestartBenchIdCount = 100_000_000;
 
     /// <summary>A member inside this process.</summary>
     public static CliCommand CreateEmbeddedBenchCommand()
@@ -26,7 +26,7 @@ internal static class BenchmarkCommands
         return BenchCommand.ConfigureBenchmark(command, defaultRounds: 1, async (_, options, json, stop) =>
         {
             using var directory = TemporaryDirectory.Create(options.DataDirectory, requireDisk: true);
-            await using var workload = await EmbeddedWorkload.StartAsync(directory.Path, stop);
+            await using var workload = await EmbeddedMemberWorkload.StartAsync(directory.Path, stop);
             await BenchmarkComparison.RunAsync(
                 options,
                 [new BenchmarkSeries("embedded", workload, idsPerRequest: 1)],
@@ -39,7 +39,7 @@ internal static class BenchmarkCommands
     /// <summary>A cluster beside etcd.</summary>
     public static CliCommand CreateEtcdComparisonCommand()
     {
-        var members = BenchCommand.CreateMembersOption();
+        var members = BenchCommand.CreateMemberCountOption();
         var useEtcdBackend = new Option<bool>("--etcd-backend")
         {
             Description =
@@ -65,7 +65,7 @@ internal static class BenchmarkCommands
                 parsed.GetValue(useEtcdBackend) ? 3 : size
             );
             using var etcdWorkload = new EtcdWorkload(etcd);
-            await etcdWorkload.FindLeaderAsync(stop);
+            await etcdWorkload.FindLeaderIndexAsync(stop);
             var servers = string.Join(',', etcd.Members.Select(server => $"{server.Address}:{server.ApiPort}"));
             await using var cluster = await TemporaryCluster.StartAsync(
                 Path.Combine(directory.Path, "ordo"),
@@ -195,14 +195,14 @@ internal static class BenchmarkCommands
     /// <summary>What many ids cost a member.</summary>
     public static CliCommand CreateRestartBenchCommand()
     {
-        var ids = CliOptions.NumberOption(
+        var ids = CliOptions.IntegerOption(
             "--ids",
             "How many ids are given first; 1000000 when it is not given.",
             0,
-            MaxIds
+            MaxRestartBenchIdCount
         );
         var (members, data, json) = (
-            BenchCommand.CreateMembersOption(),
+            BenchCommand.CreateMemberCountOption(),
             BenchCommand.CreateDataDirectoryOption(),
             CliOptions.JsonOption()
         );
@@ -236,8 +236,8 @@ internal static class BenchmarkCommands
     /// <summary>What callers notice of changes.</summary>
     public static CliCommand CreateMembershipChangeBenchCommand()
     {
-        var callers = CliOptions.NumberOption("--callers", "How many ask at once. Default 32.", 1, 10_000);
-        var mebibytes = CliOptions.NumberOption(
+        var callers = CliOptions.IntegerOption("--callers", "How many ask at once. Default 32.", 1, 10_000);
+        var mebibytes = CliOptions.IntegerOption(
             "--mebibytes",
             "How much an empty member has to get. Default 480.",
             1,
@@ -272,9 +272,9 @@ internal static class BenchmarkCommands
     /// <summary>The start-up time and the throughput of the fixed sequencer.</summary>
     public static CliCommand CreateTcpIdsBenchCommand()
     {
-        var servers = CliOptions.NumberOption("--servers", "The number of servers. Default 5.", 1, 1000);
+        var servers = CliOptions.IntegerOption("--servers", "The number of servers. Default 5.", 1, 1000);
         var processes = new Option<bool>("--processes") { Description = "Run each server in its own process." };
-        var callers = CliOptions.NumberOption("--callers", "The number of concurrent clients. Default 64.", 1, 10_000);
+        var callers = CliOptions.IntegerOption("--callers", "The number of concurrent clients. Default 64.", 1, 10_000);
         var seconds = CliOptions.SecondsOption("--seconds", "The duration of the load. Default 5.", 0.1, 3600);
         var command = new CliCommand(
             "tcp-ids",

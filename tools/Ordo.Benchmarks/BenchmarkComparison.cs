@@ -22,7 +22,7 @@ internal static class BenchmarkComparison
             await BenchmarkSeries.RunInterleavedAsync(options, allSeries, progress, stop);
         }
 
-        allSeries[0].ThrowIfViolations();
+        allSeries[0].ThrowIfIdViolations();
         Action<IReadOnlyList<BenchmarkSeries>> write = json ? WriteJson : WriteText;
         write(allSeries);
     }
@@ -45,12 +45,15 @@ internal static class BenchmarkComparison
             for (var row = 0; row < allSeries[0].BestResults.Count; row++)
             {
                 table.AddRow([
-                    NextIdBenchmarkReport.FormatCallers(allSeries[0].BestResults[row].Plan),
+                    NextIdBenchmarkReport.FormatCallerCount(allSeries[0].BestResults[row].Plan),
                     .. others.SelectMany(other =>
                         new[]
                         {
-                            $"{ComputeRatios(allSeries[0], other).ElementAt(row):F2}",
-                            FormatRatioQuartiles(allSeries[0].RoundResultsByPlan[row], other.RoundResultsByPlan[row]),
+                            $"{ComputeThroughputRatios(allSeries[0], other).ElementAt(row):F2}",
+                            FormatThroughputRatioQuartiles(
+                                allSeries[0].RoundResultsByPlan[row],
+                                other.RoundResultsByPlan[row]
+                            ),
                         }
                     ),
                 ]);
@@ -75,7 +78,7 @@ internal static class BenchmarkComparison
                                 NextIdBenchmarkReport.ToJsonObject(run, series.IdsPerRequest)
                             )
                     ),
-                    ratios = ComputeRatios(allSeries[0], allSeries[^1]),
+                    ratios = ComputeThroughputRatios(allSeries[0], allSeries[^1]),
                     checkedIds = allSeries[0].CheckedIdCount,
                 }
             )
@@ -84,7 +87,10 @@ internal static class BenchmarkComparison
     /// <summary>
     /// Runs that follow each other share the noise of the machine, which the fastest of each need not.
     /// </summary>
-    private static string FormatRatioQuartiles(IReadOnlyList<LoadResult> runs, IReadOnlyList<LoadResult> baseline)
+    private static string FormatThroughputRatioQuartiles(
+        IReadOnlyList<LoadResult> runs,
+        IReadOnlyList<LoadResult> baseline
+    )
     {
         var ratios = runs.Zip(baseline, (result, baselineResult) =>
                 result.RequestsPerSecond / baselineResult.RequestsPerSecond
@@ -96,7 +102,7 @@ internal static class BenchmarkComparison
     }
 
     /// <summary>How many times as fast as another load one is, for each plan.</summary>
-    private static IEnumerable<double> ComputeRatios(BenchmarkSeries series, BenchmarkSeries baseline) =>
+    private static IEnumerable<double> ComputeThroughputRatios(BenchmarkSeries series, BenchmarkSeries baseline) =>
         series.BestResults.Zip(baseline.BestResults, (result, baselineResult) =>
             Math.Round(result.RequestsPerSecond / baselineResult.RequestsPerSecond, 3)
         );

@@ -17,10 +17,10 @@ internal sealed class FileServerFailoverBench(int firstPort)
 
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly ChildProcess?[] _servers = new ChildProcess?[ServerCount];
+    private readonly ChildProcess?[] _serverProcesses = new ChildProcess?[ServerCount];
 
     /// <summary>For each server, the leader that it has reported last.</summary>
-    private readonly Channel<int>[] _reportedLeaders =
+    private readonly Channel<int>[] _leaderReportChannels =
     [
         .. Enumerable
             .Range(0, ServerCount)
@@ -33,7 +33,7 @@ internal sealed class FileServerFailoverBench(int firstPort)
 
     public static CliCommand CreateCommand()
     {
-        var rounds = CliOptions.NumberOption("--rounds", "How often the leader is killed. Default 10.", 1, 1000);
+        var rounds = CliOptions.IntegerOption("--rounds", "How often the leader is killed. Default 10.", 1, 1000);
         var command = new CliCommand(
             "files-failover",
             "Kills the leader of three file servers with SIGKILL, and measures the time until the next command succeeds.",
@@ -47,7 +47,7 @@ internal sealed class FileServerFailoverBench(int firstPort)
             {
                 using var directory = TemporaryDirectory.Create(parent: null, requireDisk: true);
                 Environment.CurrentDirectory = directory.Path; // The servers write their history files here.
-                var bench = new FileServerFailoverBench(LocalPorts.FindFreePorts(ServerCount * PortsPerServer));
+                var bench = new FileServerFailoverBench(LocalPorts.FindFreePortRange(ServerCount * PortsPerServer));
                 var times = await bench.RunAsync((int)(parsed.GetValue(rounds) ?? 10), stop);
                 times.Sort();
                 Console.Out.WriteLine(
@@ -77,7 +77,7 @@ internal sealed class FileServerFailoverBench(int firstPort)
             {
                 var survivor = (leader + 1 + (round % 2)) % ServerCount;
                 var killedAt = Stopwatch.GetTimestamp();
-                await _servers[leader]!.KillAsync();
+                await _serverProcesses[leader]!.KillAsync();
                 await SendAndVerifyAsync(survivor, $"append log {round}", "WROTE", stop);
                 times.Add(Stopwatch.GetElapsedTime(killedAt).TotalMilliseconds);
 
@@ -92,7 +92,7 @@ internal sealed class FileServerFailoverBench(int firstPort)
         }
         finally
         {
-            foreach (var server in _servers.OfType<ChildProcess>())
+            foreach (var server in _serverProcesses.OfType<ChildProcess>())
             {
                 await server.StopAsync();
                 server.Dispose();
@@ -104,19 +104,19 @@ internal sealed class FileServerFailoverBench(int firstPort)
 
     private void StartServer(int server)
     {
-        _servers[server]?.Dispose();
-        _reportedLeaders[server].Reader.TryRead(out _);
-        _servers[server] = ChildProcess.Start(["classic", "files", $"{server}", "servers.config"], line =>
+        _serverProcesses[server]?.Dispose();
+        _leaderReportChannels[server].Reader.TryRead(out _);
+        _serverProcesses[server] = ChildProcess.Start(["classic", "files", $"{server}", "servers.config"], line =>
         {
             if (line.StartsWith(NewLeaderLinePrefix, StringComparison.Ordinal))
             {
-                _reportedLeaders[server].Writer.TryWrite(int.Parse(line.AsSpan(NewLeaderLinePrefix.Length)));
+                _leaderReportChannels[server].Writer.TryWrite(int.Parse(line.AsSpan(NewLeaderLinePrefix.Length)));
             }
         });
     }
 
     private Task<int> WaitForLeaderAsync(int server, CancellationToken stop) =>
-        _reportedLeaders[server].Reader.ReadAsync(stop).AsTask().WaitAsync(StartTimeout, stop);
+        _leaderReportChannels[server].Reader.ReadAsync(stop).AsTask().WaitAsync(StartTimeout, stop);
 
     private async Task SendAndVerifyAsync(int server, string command, string expected, CancellationToken stop)
     {

@@ -19,7 +19,7 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
     private static readonly TimeSpan SteadyStateDuration = TimeSpan.FromSeconds(5);
 
     private readonly TemporaryCluster _cluster;
-    private readonly ApiServer[] _servers;
+    private readonly ApiServer[] _apiAddresses;
     private readonly ApiClient _apiClient;
     private readonly OrdoClient[] _clients;
     private readonly ConcurrentQueue<(long StartedAt, double LatencyMs, bool Failed)> _callRecords = new();
@@ -29,8 +29,8 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
     private MembershipChangeBench(TemporaryCluster cluster)
     {
         _cluster = cluster;
-        _servers = [.. cluster.Members.Select(member => new ApiServer(member.Address, member.ApiPort))];
-        _apiClient = new ApiClient(_servers);
+        _apiAddresses = [.. cluster.Members.Select(member => new ApiServer(member.Address, member.ApiPort))];
+        _apiClient = new ApiClient(_apiAddresses);
         _clients =
         [
             .. Enumerable
@@ -38,7 +38,7 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
                 .Select(_ =>
                 {
                     var options = new OrdoClientOptions();
-                    Array.ForEach(_servers, server => options.Endpoints.Add(server.Url));
+                    Array.ForEach(_apiAddresses, server => options.Endpoints.Add(server.Url));
                     return new OrdoClient(options);
                 }),
         ];
@@ -180,7 +180,7 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
 
     private string FetchMemberRole(ClusterFileMember member) =>
         ClusterCommand
-            .FetchStatus(_servers, TimeSpan.FromSeconds(5))
+            .FetchStatus(_apiAddresses, TimeSpan.FromSeconds(5))
             .GetArrayItems("members")
             .First(row => row.GetDisplayText("id") == $"{member.Id}")
             .GetDisplayText("role");

@@ -55,7 +55,7 @@ internal static class RestartBench
         );
         var benchMembers = BenchMember.FromCluster(cluster);
         await using var workload = new OrdoWorkload(benchMembers, idsPerRequest: 1);
-        await workload.FindLeaderAsync(stop);
+        await workload.FindLeaderIndexAsync(stop);
         var recorder = new SampleRecorder(Math.Max(1, ids), CallersPerMember * members);
         var startedAt = Stopwatch.GetTimestamp();
         workload.BeginRun();
@@ -66,7 +66,7 @@ internal static class RestartBench
         };
         await Parallel.ForEachAsync(Enumerable.Range(0, ids), parallelOptions, async (number, _) =>
         {
-            recorder.Add(await workload.SendRequestAsync(number % members), TimeSpan.Zero);
+            recorder.Add(await workload.RequestIdsAsync(number % members), TimeSpan.Zero);
             if (number % IdsPerProgressUpdate == 0)
             {
                 progress.Show($"{number} of {ids} ids");
@@ -98,7 +98,7 @@ internal static class RestartBench
             );
         }
 
-        recorder.Add(await workload.SendRequestAsync(0), TimeSpan.Zero);
+        recorder.Add(await workload.RequestIdsAsync(0), TimeSpan.Zero);
         return recorder.FindMissingOrDuplicateId(step: 1) is { } violation
             ? throw new CommandException($"An id was lost or doubled: {violation}.")
             : new RestartResult(recorder.Count, seconds, memberResults);

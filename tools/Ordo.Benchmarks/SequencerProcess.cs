@@ -18,7 +18,7 @@ internal sealed class SequencerProcess : IAsyncDisposable
 
     public SequencerProcess(int servers, bool useSeparateProcesses)
     {
-        var port = LocalPorts.FindFreePorts(servers + 1);
+        var port = LocalPorts.FindFreePortRange(servers + 1);
         Address = new HostAndPort("127.0.0.1", port);
         var config = Path.Combine(_directory.Path, "config.py");
         File.WriteAllText(
@@ -56,7 +56,7 @@ internal sealed class SequencerProcess : IAsyncDisposable
     /// <summary>Waits until the sequencer accepts connections, and returns how long its start took.</summary>
     public async Task<TimeSpan> WaitUntilReadyAsync(CancellationToken stop)
     {
-        await Task.WhenAny(_startupTimeSource.Task, _process.Exited).WaitAsync(stop);
+        await Task.WhenAny(_startupTimeSource.Task, _process.ExitTask).WaitAsync(stop);
         return _startupTimeSource.Task.IsCompleted
             ? await _startupTimeSource.Task
             : throw new CommandException("The sequencer did not start.");

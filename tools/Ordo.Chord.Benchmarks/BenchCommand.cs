@@ -14,7 +14,7 @@ internal static class BenchCommand
     /// <summary>Builds the verb.</summary>
     public static CliCommand Create()
     {
-        var nodes = CliOptions.NumberOption("--nodes", "How many processes. Default 6.", 1, 32);
+        var nodes = CliOptions.IntegerOption("--nodes", "How many processes. Default 6.", 1, 32);
         var callers = new Option<string>("--callers")
         {
             Description = "How many call at once over the one connection, one run for each number.",
@@ -23,9 +23,14 @@ internal static class BenchCommand
         };
         var seconds = CliOptions.SecondsOption("--seconds", "How long each run takes. Default 4.", 0.1, 600);
         var warmUp = CliOptions.SecondsOption("--warm-up", "How long each is warmed up before. Default 2.", 0, 600);
-        var keys = CliOptions.NumberOption("--keys", "How many keys are saved and found. Default 1000.", 1, 1_000_000);
-        var kills = CliOptions.NumberOption("--kills", "How many nodes are killed at the end. Default 2.", 0, 16);
-        var basePort = CliOptions.NumberOption("--base-port", "Node i listens on base + 10·i. Default 7600.", 1, 60000);
+        var keys = CliOptions.IntegerOption("--keys", "How many keys are saved and found. Default 1000.", 1, 1_000_000);
+        var kills = CliOptions.IntegerOption("--kills", "How many nodes are killed at the end. Default 2.", 0, 16);
+        var basePort = CliOptions.IntegerOption(
+            "--base-port",
+            "Node i listens on base + 10·i. Default 7600.",
+            1,
+            60000
+        );
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "bench",

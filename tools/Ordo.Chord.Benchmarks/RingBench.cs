@@ -27,7 +27,7 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(6);
     private static readonly TimeSpan RecoveryTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly List<ChildProcess> _nodes = [];
+    private readonly List<ChildProcess> _nodeProcesses = [];
 
     /// <summary>Starts the ring, measures, and ends it.</summary>
     public async Task<RingBenchResult> RunAsync(Action<string> progress, CancellationToken stop)
@@ -35,7 +35,7 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
         for (var i = 1; i <= options.NodeCount; i++)
         {
             progress($"starting node {i} of {options.NodeCount}");
-            _nodes.Add(
+            _nodeProcesses.Add(
                 ChildProcess.Start([
                     SystemCommand.Name,
                     "node",
@@ -43,11 +43,11 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
                     .. i == 1 ? (string[])[] : ["--join", GetNodeAddress(1)],
                 ])
             );
-            await _nodes[^1].FirstOutputLine.WaitAsync(stop);
+            await _nodeProcesses[^1].FirstOutputLine.WaitAsync(stop);
         }
 
         _ = HostAndPort.TryParse(GetNodeAddress(1), out var first);
-        using var client = new ClassicProtocolClient(first!, CallTimeout);
+        using var client = new LegacyProtocolClient(first!, CallTimeout);
         progress($"saving {options.KeyCount} keys");
         await Parallel.ForEachAsync(
             Enumerable.Range(0, options.KeyCount),
@@ -79,12 +79,12 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(_nodes.Select(node => node.StopAsync()));
-        _nodes.ForEach(node => node.Dispose());
+        await Task.WhenAll(_nodeProcesses.Select(node => node.StopAsync()));
+        _nodeProcesses.ForEach(node => node.Dispose());
     }
 
     private async Task<CallStatistics> MeasureFindsAsync(
-        ClassicProtocolClient client,
+        LegacyProtocolClient client,
         int callers,
         TimeSpan duration,
         CancellationToken stop
@@ -101,7 +101,7 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
     /// Kills nodes one after the other, the asked one never, and waits each time until every key is found.
     /// </summary>
     private async Task<IReadOnlyList<TimeSpan>> MeasureRecoveryAsync(
-        ClassicProtocolClient client,
+        LegacyProtocolClient client,
         Action<string> progress,
         CancellationToken stop
     )
@@ -109,9 +109,9 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
         var recoveryTimes = new List<TimeSpan>();
         while (recoveryTimes.Count < options.KillCount)
         {
-            var victim = _nodes[^1];
+            var victim = _nodeProcesses[^1];
             progress($"killing process {victim.Id}");
-            _nodes.RemoveAt(_nodes.Count - 1);
+            _nodeProcesses.RemoveAt(_nodeProcesses.Count - 1);
             var stopwatch = Stopwatch.StartNew();
             await victim.KillAsync();
             victim.Dispose();
@@ -145,13 +145,13 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
     {
         _ = HostAndPort.TryParse(GetNodeAddress(1), out var first);
         using var crawler = new RingCrawler(first!);
-        var copies = Math.Min(options.ReplicationFactor, _nodes.Count);
+        var copies = Math.Min(options.ReplicationFactor, _nodeProcesses.Count);
         var stopwatch = Stopwatch.StartNew();
         while (stopwatch.Elapsed < RecoveryTimeout)
         {
             var ring = await crawler.CrawlAsync(stop);
             if (
-                ring.Nodes.Count == _nodes.Count
+                ring.Nodes.Count == _nodeProcesses.Count
                 && ring.Nodes.Sum(node => node.KeyCount) is { } keys
                 && ring.Nodes.Sum(node => node.ReplicaCount) == keys * (copies - 1)
             )
@@ -167,7 +167,7 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
         );
     }
 
-    private static async Task<bool> IsKeyFoundAsync(ClassicProtocolClient client, string key, CancellationToken stop)
+    private static async Task<bool> IsKeyFoundAsync(LegacyProtocolClient client, string key, CancellationToken stop)
     {
         try
         {

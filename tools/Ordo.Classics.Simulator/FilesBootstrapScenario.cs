@@ -51,7 +51,7 @@ internal sealed class FilesBootstrapScenario
             RestartAll(); // The old cluster reaches a later epoch than the new one starts with.
         }
 
-        var oldContents = WriteFile(_servers, "old");
+        var oldContents = CreateAndAppendToFile(_servers, "old");
         if (_random.NextBool(0.5))
         {
             RestartSurvivorsBeforeBootstrap();
@@ -85,7 +85,7 @@ internal sealed class FilesBootstrapScenario
         RestartServers(_wipedServers, minSeconds: 0, maxSeconds: 0.5, losesDisk: true);
         RestartServers(_survivors, minSeconds: 6, maxSeconds: 6.5);
         _cluster.RunFor(TimeSpan.FromSeconds(5.5));
-        var newContents = WriteFile(_wipedServers, "new");
+        var newContents = CreateAndAppendToFile(_wipedServers, "new");
         _cluster.RunFor(TimeSpan.FromSeconds(1.5));
         if (_random.NextBool(0.5))
         {
@@ -112,7 +112,7 @@ internal sealed class FilesBootstrapScenario
     }
 
     /// <summary>Creates the file, appends a word a few times, and returns the contents.</summary>
-    private string WriteFile(int[] cluster, string text)
+    private string CreateAndAppendToFile(int[] cluster, string text)
     {
         var lineCount = (int)_random.NextInRange(1, 4);
         AssertResponses([cluster[0]], BuildCreateCommand(), "CREATED", FilesScenario.ProgressInvariant);

@@ -19,8 +19,8 @@ internal sealed class FilesScenario
 
     private const string FileName = "log";
 
-    private static readonly TimeSpan FaultDuration = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan RecoveryDuration = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan FaultPhaseDuration = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan RecoveryPhaseDuration = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan FinalRequestDuration = TimeSpan.FromSeconds(0.5);
 
     private readonly SeededRandom _random;
@@ -32,7 +32,7 @@ internal sealed class FilesScenario
     private readonly HashSet<FileCommand> _committedCommands = [];
     private readonly HashSet<FileCommand> _rejectedCommands = [];
     private readonly Dictionary<long, int> _leaderByEpoch = [];
-    private readonly Dictionary<int, int> _appliedCounts = [];
+    private readonly Dictionary<int, int> _appliedCountByServer = [];
 
     /// <summary>The servers whose disks hold a history that they adopted from a leader.</summary>
     private readonly HashSet<int> _caughtUpServers = [];
@@ -83,8 +83,8 @@ internal sealed class FilesScenario
     private void Run()
     {
         _cluster.ScheduleAfter(TimeSpan.Zero, SendRandomRequests);
-        _cluster.RunWithFaults(FaultDuration);
-        _cluster.RunWithoutFaults(RecoveryDuration);
+        _cluster.RunWithFaults(FaultPhaseDuration);
+        _cluster.RunWithoutFaults(RecoveryPhaseDuration);
 
         var create = new FileCommand("create", FileName, "");
         CheckEveryServerResponds(() => create, "a create", response => response.Contains($"FILE '{FileName}'"));
@@ -94,7 +94,7 @@ internal sealed class FilesScenario
             .Select(transaction => transaction.Command)
             .SkipWhile(command => command != create)
             .Where(command => command != create)
-            .Select(command => $"{command.Text}\n");
+            .Select(command => $"{command.TextToAppend}\n");
         var contents = $"SERVER: READING FILE '{FileName}':\n{string.Concat(lines)}";
         CheckEveryServerResponds(
             () => new FileCommand("read", FileName, ""),
@@ -115,7 +115,7 @@ internal sealed class FilesScenario
             SendRequest(server, command, _ => { });
         }
 
-        if (_cluster.Now < default(Instant) + FaultDuration)
+        if (_cluster.Now < default(Instant) + FaultPhaseDuration)
         {
             _cluster.ScheduleAfter(
                 _random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(400)),
@@ -206,7 +206,7 @@ internal sealed class FilesScenario
                     CheckOneLeaderPerEpoch(server, commit.Epoch);
                     break;
                 case TransactionsApplied applied:
-                    CheckApplied(server, applied);
+                    CheckAppliedTransactions(server, applied);
                     break;
             }
         }
@@ -225,9 +225,9 @@ internal sealed class FilesScenario
         );
     }
 
-    private void CheckApplied(int server, TransactionsApplied applied)
+    private void CheckAppliedTransactions(int server, TransactionsApplied applied)
     {
-        var index = applied.IsFullHistory ? 0 : _appliedCounts[server];
+        var index = applied.IsFullHistory ? 0 : _appliedCountByServer[server];
         foreach (var transaction in applied.Transactions)
         {
             if (index == _committedLog.Count)
@@ -243,7 +243,7 @@ internal sealed class FilesScenario
             );
         }
 
-        _appliedCounts[server] = index;
+        _appliedCountByServer[server] = index;
     }
 
     private void RecordCommit(Transaction transaction)

@@ -15,21 +15,21 @@ internal sealed class PrimaryInvariantChecker(OrderingProtocol protocol, int ser
     public const string ProgressInvariant = "Progress";
 
     private readonly HashSet<long> _receivedIds = [];
-    private readonly Dictionary<int, ServerState> _storedStates = [];
+    private readonly Dictionary<int, PersistedServerState> _storedStates = [];
 
     /// <summary>The highest ID that each server has ever stored, even if it has lost its disk since.</summary>
     private readonly Dictionary<int, long> _highestStoredIds = [];
 
     private readonly Dictionary<int, long> _lastAppliedIds = [];
-    private readonly Dictionary<long, string> _deliveredRequests = [];
+    private readonly Dictionary<long, string> _deliveredRequestById = [];
     private readonly Dictionary<int, int> _startCounts = [];
     private readonly Dictionary<long, (int Server, int Start)> _primaryByView = [];
 
     /// <summary>The highest ID that a client has received so far.</summary>
-    public long HighestId { get; private set; }
+    public long HighestReceivedId { get; private set; }
 
     /// <summary>The highest view or epoch that a server has stored so far.</summary>
-    public long HighestView { get; private set; }
+    public long HighestStoredView { get; private set; }
 
     public void OnServerStarted(int server) => _startCounts[server] = _startCounts.GetValueOrDefault(server) + 1;
 
@@ -51,11 +51,11 @@ internal sealed class PrimaryInvariantChecker(OrderingProtocol protocol, int ser
 
     public void OnStep(int server, Effects<Message> effects)
     {
-        if (ServerState.Decode(effects.RecordsToPersist) is { } state)
+        if (PersistedServerState.Decode(effects.RecordsToPersist) is { } state)
         {
             _storedStates[server] = state;
-            HighestView = Math.Max(HighestView, state.View);
-            _highestStoredIds[server] = Math.Max(_highestStoredIds.GetValueOrDefault(server), state.LastId);
+            HighestStoredView = Math.Max(HighestStoredView, state.View);
+            _highestStoredIds[server] = Math.Max(_highestStoredIds.GetValueOrDefault(server), state.LastIssuedId);
         }
 
         CheckApplyOrder(server, effects.ConsoleLines);
@@ -70,7 +70,7 @@ internal sealed class PrimaryInvariantChecker(OrderingProtocol protocol, int ser
             {
                 CheckIdIsDurable(issued.Id);
             }
-            else if (message is UpdateId { IsCommitted: true } update)
+            else if (message is UpdateIdMessage { IsCommitted: true } update)
             {
                 CheckOnePrimaryPerView(server, update.View);
             }
@@ -95,7 +95,7 @@ internal sealed class PrimaryInvariantChecker(OrderingProtocol protocol, int ser
             RealTimeOrderInvariant,
             $"A request got ID {id}, although it was sent after a client had received ID {highestIdBeforeRequest}."
         );
-        HighestId = Math.Max(HighestId, id);
+        HighestReceivedId = Math.Max(HighestReceivedId, id);
     }
 
     public void CheckProgress(int responseCount, int expectedCount) =>
@@ -105,16 +105,16 @@ internal sealed class PrimaryInvariantChecker(OrderingProtocol protocol, int ser
             $"After the faults, only {responseCount} of {expectedCount} requests got IDs."
         );
 
-    public void CheckFinalValues()
+    public void CheckFinalStoredIds()
     {
         var values = Enumerable
             .Range(1, serverCount)
-            .Select(server => _storedStates.GetValueOrDefault(server)?.LastId ?? 0);
+            .Select(server => _storedStates.GetValueOrDefault(server)?.LastIssuedId ?? 0);
         var text = string.Join(", ", values);
         CheckInvariant(
-            values.Min() >= HighestId,
+            values.Min() >= HighestReceivedId,
             DurabilityInvariant,
-            $"ID {HighestId} was issued, but the servers end with {text}."
+            $"ID {HighestReceivedId} was issued, but the servers end with {text}."
         );
         CheckInvariant(
             values.Min() == values.Max(),
@@ -154,9 +154,9 @@ internal sealed class PrimaryInvariantChecker(OrderingProtocol protocol, int ser
                     $"Server {server} applied ID {id} after ID {previous}."
                 );
                 _lastAppliedIds[server] = id;
-                if (request is not null && !_deliveredRequests.TryAdd(id, request))
+                if (request is not null && !_deliveredRequestById.TryAdd(id, request))
                 {
-                    var other = _deliveredRequests[id];
+                    var other = _deliveredRequestById[id];
                     CheckInvariant(
                         other == request,
                         TotalOrderInvariant,

@@ -15,8 +15,8 @@ internal sealed class PrimaryScenario
     private const int ForgedMessagesPerRun = 12;
 
     private static readonly int[] ClusterSizes = [1, 2, 3, 3, 3, 3, 4, 5, 5];
-    private static readonly TimeSpan FaultDuration = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan RecoveryDuration = TimeSpan.FromSeconds(7);
+    private static readonly TimeSpan FaultPhaseDuration = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan RecoveryPhaseDuration = TimeSpan.FromSeconds(7);
     private static readonly TimeSpan RequestPhaseDuration = TimeSpan.FromSeconds(1);
 
     private readonly SeededRandom _random;
@@ -33,7 +33,7 @@ internal sealed class PrimaryScenario
         ulong seed,
         OrderingProtocol protocol,
         TextWriter? trace = null,
-        Func<NodeSettings, ServerState?, INode<Message>>? injectBug = null
+        Func<NodeSettings, PersistedServerState?, INode<Message>>? injectBug = null
     )
     {
         _random = new SeededRandom(seed);
@@ -54,7 +54,7 @@ internal sealed class PrimaryScenario
         {
             var incarnation = _random.NextInRange(0, 1L << 40);
             var settings = new NodeSettings(number, _servers.Length, NodeSettings.DefaultFailureTimeout, incarnation);
-            var state = ServerState.Decode(records);
+            var state = PersistedServerState.Decode(records);
             _checker.OnServerStarted(number);
             return injectBug?.Invoke(settings, state) ?? NodeFactory.Create(protocol, settings, state);
         }
@@ -68,7 +68,7 @@ internal sealed class PrimaryScenario
 
     public void Run()
     {
-        for (var offset = TimeSpan.Zero; offset < FaultDuration; offset += RandomMilliseconds(0, 400))
+        for (var offset = TimeSpan.Zero; offset < FaultPhaseDuration; offset += RandomMilliseconds(0, 400))
         {
             // Requests come in bursts, so that broadcasts overlap with each other and with faults.
             for (var count = _random.NextInRange(1, 4); count > 0; count--)
@@ -82,24 +82,24 @@ internal sealed class PrimaryScenario
         {
             for (var count = 0; count < ForgedMessagesPerRun; count++)
             {
-                _cluster.ScheduleAfter(_random.NextInRange(TimeSpan.Zero, FaultDuration), ForgeMessage);
+                _cluster.ScheduleAfter(_random.NextInRange(TimeSpan.Zero, FaultPhaseDuration), ForgeMessage);
             }
         }
 
-        _cluster.RunWithFaults(FaultDuration);
-        _cluster.RunWithoutFaults(RecoveryDuration);
+        _cluster.RunWithFaults(FaultPhaseDuration);
+        _cluster.RunWithoutFaults(RecoveryPhaseDuration);
         var ids = RequestIdsFromAllServers(requestsPerServer: 1);
         _checker.CheckProgress(responseCount: ids.Count, expectedCount: _servers.Length);
-        _checker.CheckFinalValues();
+        _checker.CheckFinalStoredIds();
     }
 
     /// <summary>Sends all requests at once to a new cluster. It returns the IDs and the number of requests.</summary>
-    public (IReadOnlyList<long> Ids, int Requests) RunWithoutFaults(int requestsPerServer)
+    public (IReadOnlyList<long> Ids, int RequestCount) RunWithoutFaults(int requestsPerServer)
     {
         _cluster.RunWithoutFaults(TimeSpan.Zero);
         var ids = RequestIdsFromAllServers(requestsPerServer);
-        _cluster.RunWithoutFaults(RecoveryDuration);
-        _checker.CheckFinalValues();
+        _cluster.RunWithoutFaults(RecoveryPhaseDuration);
+        _checker.CheckFinalStoredIds();
         return (ids, requestsPerServer * _servers.Length);
     }
 
@@ -117,7 +117,7 @@ internal sealed class PrimaryScenario
 
     private void SendRequest(int server, List<long> ids)
     {
-        var highestIdBefore = _checker.HighestId;
+        var highestIdBefore = _checker.HighestReceivedId;
         _cluster.SendRequest(server, new GetIdRequest(), response =>
         {
             if (response is IdIssuedResponse issued)
@@ -133,15 +133,15 @@ internal sealed class PrimaryScenario
     {
         var number = _random.NextBool(0.3)
             ? CounterJumpFilter.MaxCounterValue
-            : _checker.HighestId + CounterJumpFilter.MaxJump;
-        var (view, id) = _random.NextBool(0.3) ? (number, 0L) : (_checker.HighestView + 1, number);
+            : _checker.HighestReceivedId + CounterJumpFilter.MaxJump;
+        var (view, id) = _random.NextBool(0.3) ? (number, 0L) : (_checker.HighestStoredView + 1, number);
         var sender = (int)((view - 1) % _servers.Length) + 1;
         var receivers = _servers.Where(server => server != sender).ToList();
         Message message = _protocol switch
         {
             OrderingProtocol.Multicast => new JoinEpochMessage(new Epoch(view, id), IsResponse: false),
             _ when id == 0 => new Prepare(view),
-            _ => new UpdateId(view, id, sender, RequestIds: [], IsCommitted: false),
+            _ => new UpdateIdMessage(view, id, sender, RequestIds: [], IsCommitted: false),
         };
 
         _cluster.SendForgedMessage(sender, receivers[_random.Next(receivers.Count)], message);

@@ -19,12 +19,12 @@ internal sealed class SequencerScenario
     public const string DeliveryBeforeResponseInvariant = "Live servers deliver before the response";
     public const string ProgressInvariant = "Progress";
 
-    private const int MaxBurstSize = 2 * ServerProgress.MaxInFlight;
+    private const int MaxBurstSize = 2 * ServerProgress.MaxInFlightIds;
 
-    private static readonly TimeSpan FaultDuration = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan FaultPhaseDuration = TimeSpan.FromSeconds(20);
 
     /// <summary>Enough for a resend that began during the faults to time out, and for the next one to finish.</summary>
-    private static readonly TimeSpan RecoveryDuration = 3 * ServerProgress.ResendTimeout;
+    private static readonly TimeSpan RecoveryPhaseDuration = 3 * ServerProgress.ResendTimeout;
 
     private readonly SeededRandom _random;
     private readonly SimulatedCluster<SequencerMessage> _cluster;
@@ -35,7 +35,7 @@ internal sealed class SequencerScenario
     /// <summary>The last ID that each server has acknowledged since it last lost its disk.</summary>
     private readonly Dictionary<int, long> _lastDeliveredIds;
 
-    private long _lastResponseId;
+    private long _lastRespondedId;
     private Phase _phase = Phase.Faults;
 
     private SequencerScenario(
@@ -89,15 +89,15 @@ internal sealed class SequencerScenario
     private void Run()
     {
         SendRequests();
-        _cluster.RunWithFaults(FaultDuration);
+        _cluster.RunWithFaults(FaultPhaseDuration);
 
         // Requests continue, because the sequencer notices an empty server only when it has something to send.
         _phase = Phase.Recovery;
-        _cluster.RunWithoutFaults(RecoveryDuration);
+        _cluster.RunWithoutFaults(RecoveryPhaseDuration);
         foreach (var (server, delivered) in _lastDeliveredIds)
         {
-            CheckInvariant(delivered >= _lastResponseId, ProgressInvariant, () =>
-                $"Server {server} has delivered {delivered} of {_lastResponseId} IDs, long after the last fault."
+            CheckInvariant(delivered >= _lastRespondedId, ProgressInvariant, () =>
+                $"Server {server} has delivered {delivered} of {_lastRespondedId} IDs, long after the last fault."
             );
         }
 
@@ -135,7 +135,7 @@ internal sealed class SequencerScenario
     {
         if (number == SequencerNodeNumber)
         {
-            var window = _random.NextBool(0.2) ? 2 : ServerProgress.MaxInFlight;
+            var window = _random.NextBool(0.2) ? 2 : ServerProgress.MaxInFlightIds;
             return _decorateNode(number, new SequencerNode(_servers, records, window));
         }
 
@@ -180,10 +180,10 @@ internal sealed class SequencerScenario
 
     private void ObserveResponse(long id)
     {
-        CheckInvariant(id > _lastResponseId, UniqueIdsInvariant, () =>
-            $"ID {id} was returned after ID {_lastResponseId}."
+        CheckInvariant(id > _lastRespondedId, UniqueIdsInvariant, () =>
+            $"ID {id} was returned after ID {_lastRespondedId}."
         );
-        _lastResponseId = id;
+        _lastRespondedId = id;
         if (_phase == Phase.Healthy)
         {
             CheckInvariant(_lastDeliveredIds.Values.Min() >= id, DeliveryBeforeResponseInvariant, () =>

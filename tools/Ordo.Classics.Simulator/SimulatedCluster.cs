@@ -48,8 +48,8 @@ internal sealed class SimulatedCluster<TMessage>(
     private readonly Dictionary<(int Low, int High), Connection> _connections = [];
     private readonly HashSet<(int From, int To)> _blockedLinks = [];
     private readonly Dictionary<long, Action<TMessage>> _responseCallbacks = [];
-    private long _eventCount;
-    private long _clientCount;
+    private long _scheduledEventCount;
+    private long _lastClientRequestNumber;
     private bool _faultsEnabled;
 
     public Instant Now { get; private set; }
@@ -99,7 +99,7 @@ internal sealed class SimulatedCluster<TMessage>(
     public void SendRequest(int number, TMessage request, Action<TMessage> onResponse)
     {
         var node = _hosts[number].Node;
-        var client = Address.ForClient(++_clientCount);
+        var client = Address.ForClient(++_lastClientRequestNumber);
         _responseCallbacks[client.Number] = onResponse;
         ScheduleInput(number, node, Now + RandomNetworkDelay(), effects =>
         {
@@ -138,7 +138,7 @@ internal sealed class SimulatedCluster<TMessage>(
         var end = Now + duration;
         while (_events.TryPeek(out var action, out var due) && due.Microseconds <= end.Microseconds)
         {
-            if (_eventCount > MaxEvents)
+            if (_scheduledEventCount > MaxEvents)
             {
                 throw new InvariantViolationException("Progress", $"The run needs more than {MaxEvents} events.");
             }
@@ -175,7 +175,7 @@ internal sealed class SimulatedCluster<TMessage>(
                 trace?.WriteLine($"{Now} {number} is paused until {_hosts[number].PausedUntil}");
                 break;
             case < 7:
-                CreatePartition();
+                CreateNetworkPartition();
                 break;
             default:
                 trace?.WriteLine($"{Now} the partition heals");
@@ -187,7 +187,7 @@ internal sealed class SimulatedCluster<TMessage>(
     }
 
     /// <summary>Either splits the nodes into two groups, or blocks random links in one direction.</summary>
-    private void CreatePartition()
+    private void CreateNetworkPartition()
     {
         _blockedLinks.Clear();
         var isSplit = random.NextBool(0.7);
@@ -265,7 +265,7 @@ internal sealed class SimulatedCluster<TMessage>(
             return;
         }
 
-        if (effects.ReplacesRecords)
+        if (effects.ReplacesEarlierRecords)
         {
             host.PersistedRecords.Clear();
         }
@@ -445,7 +445,7 @@ internal sealed class SimulatedCluster<TMessage>(
     }
 
     private void ScheduleAt(Instant dueAt, Action action) =>
-        _events.Enqueue(action, (dueAt.Microseconds, _eventCount++));
+        _events.Enqueue(action, (dueAt.Microseconds, _scheduledEventCount++));
 
     private TimeSpan RandomNetworkDelay() =>
         _faultsEnabled && random.NextBool(LongDelayProbability)

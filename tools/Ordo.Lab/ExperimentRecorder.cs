@@ -123,8 +123,8 @@ internal sealed class ExperimentRecorder
             host.IsDiskHung ? "hangs"
                 : host.DiskLatencyFactor > 1 ? "slow"
                 : host.Disk.CapacityBytes < long.MaxValue ? "full"
-                : host.DurableStateWhileFlushesIgnored is not null ? "lies"
-                : host.HasSwappedDirectory ? "lied"
+                : host.DiskCopyFromLastRealFlush is not null ? "lies"
+                : host.HasSwappedDataDirectory ? "lied"
                 : ""
         );
         json.WriteBoolean("clock", host.Clock.WallClockOffsetMs == 0);
@@ -148,8 +148,8 @@ internal sealed class ExperimentRecorder
         foreach (var (link, kind, time, arrivesAt) in _messages)
         {
             json.WriteStartArray();
-            json.WriteNumberValue(link.From.Value);
-            json.WriteNumberValue(link.To.Value);
+            json.WriteNumberValue(link.SourceMemberId.Value);
+            json.WriteNumberValue(link.TargetMemberId.Value);
             json.WriteStringValue(kind);
             json.WriteNumberValue(time.Microseconds);
             json.WriteNumberValue(arrivesAt?.Microseconds ?? 0);
@@ -201,11 +201,11 @@ internal sealed class ExperimentRecorder
         var summary = command switch
         {
             NextIdsCommand next when outcome == AttemptOutcome.Completed && result.Status == CommandStatus.Ok =>
-                result.FirstValue == result.LastValue
-                    ? $"{next.Name} {result.FirstValue}"
-                    : $"{next.Name} {result.FirstValue}–{result.LastValue}",
+                result.FirstIdOrOffset == result.LastIdOrOffset
+                    ? $"{next.Name} {result.FirstIdOrOffset}"
+                    : $"{next.Name} {result.FirstIdOrOffset}–{result.LastIdOrOffset}",
             NextIdsCommand next => outcome == AttemptOutcome.Completed ? $"{next.Name}: refused" : next.Name,
-            PublishCommand publish => $"{publish.Topic}: a message",
+            PublishCommand publish => $"{publish.TopicName}: a message",
             _ => null,
         };
         return summary is null ? null

@@ -15,7 +15,7 @@ namespace Ordo.Lab;
 /// </summary>
 internal static partial class Program
 {
-    private const int MaxVersionLength = 20; // Some of the commit behind it is enough.
+    private const int MaxVersionStringLength = 20; // Some of the commit behind it is enough.
 
     private static ExperimentRecorder? _recorder;
 
@@ -34,7 +34,7 @@ internal static partial class Program
         var version = typeof(Program)
             .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!
             .InformationalVersion;
-        return version[..Math.Min(version.Length, MaxVersionLength)];
+        return version[..Math.Min(version.Length, MaxVersionStringLength)];
     }
 
     /// <summary>Injects a fault now, or ends one, in place of all that were still to come.</summary>

@@ -14,13 +14,13 @@ internal static class BenchCommand
     /// <summary>Builds the verb.</summary>
     public static CliCommand Create()
     {
-        var size = CliOptions.NumberOption(
+        var size = CliOptions.IntegerOption(
             "--size",
             "The file of the loopback, in million bytes. Default 1000.",
             1,
             100_000
         );
-        var networkFileSize = CliOptions.NumberOption(
+        var networkFileSize = CliOptions.IntegerOption(
             "--network-file-size",
             "The file of the networks, in million bytes. Default 20.",
             1,

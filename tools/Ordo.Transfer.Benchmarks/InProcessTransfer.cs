@@ -14,39 +14,39 @@ namespace Ordo.Transfer.Benchmarks;
 internal sealed class InProcessTransfer : ITransferUnderTest
 {
     private readonly string _directory;
-    private readonly bool _isClassic;
+    private readonly bool _isStopAndWait;
     private readonly TransferKey? _key;
     private readonly int? _datagramSize;
-    private readonly UdpPort _port;
+    private readonly UdpPort _udpPort;
     private readonly FileReceiver _receiver;
     private readonly Thread _thread;
 
     /// <summary>Starts the receiver.</summary>
     /// <param name="directory">Where files go.</param>
-    /// <param name="isClassic">Whether the classic protocol is measured.</param>
+    /// <param name="isStopAndWait">Whether the classic protocol is measured.</param>
     /// <param name="key">The key of the fast mode.</param>
     /// <param name="datagramSize">The size of datagrams, where it is not to be found.</param>
     public InProcessTransfer(
         string directory,
-        bool isClassic = false,
+        bool isStopAndWait = false,
         TransferKey? key = null,
         int? datagramSize = null
     )
     {
-        (_directory, _isClassic, _key, _datagramSize) = (directory, isClassic, key, datagramSize);
-        _port = UdpPort.Open(new IPEndPoint(IPAddress.Loopback, 0));
+        (_directory, _isStopAndWait, _key, _datagramSize) = (directory, isStopAndWait, key, datagramSize);
+        _udpPort = UdpPort.Open(new IPEndPoint(IPAddress.Loopback, 0));
         var inbox = Inbox.Open(new InboxOptions(directory) { Overwrite = true });
         var fast = new FastReceiver(
-            _port,
+            _udpPort,
             inbox,
             new SilentReporter(),
             new FastReceiverOptions { EncryptionKey = key }
         );
         _receiver = new FileReceiver(
-            _port,
+            _udpPort,
             inbox,
             new SilentReporter(),
-            new ClassicReceiverOptions { SupportsFastMode = true },
+            new StopAndWaitReceiverOptions { SupportsFastMode = true },
             fast
         );
         _thread = new Thread(_receiver.Run);
@@ -54,7 +54,7 @@ internal sealed class InProcessTransfer : ITransferUnderTest
     }
 
     /// <inheritdoc/>
-    public IPEndPoint ServerEndPoint => _port.LocalEndPoint;
+    public IPEndPoint ServerEndPoint => _udpPort.LocalEndPoint;
 
     /// <inheritdoc/>
     public TransferMeasurement MeasureFileTransfer(
@@ -88,22 +88,22 @@ internal sealed class InProcessTransfer : ITransferUnderTest
         _receiver.Stop();
         _thread.Join();
         _receiver.Dispose();
-        _port.Dispose();
+        _udpPort.Dispose();
     }
 
     private bool TrySendFile(UdpPort port, string file, IPEndPoint to, SilentReporter reporter, CancellationToken stop)
     {
         try
         {
-            if (_isClassic)
+            if (_isStopAndWait)
             {
                 using var source = SourceFile.Open(file);
-                return new ClassicSendLoop(port, to.ToPeer(), reporter).Run(
+                return new StopAndWaitSendLoop(port, to.ToPeer(), reporter).Run(
                         source,
                         Path.GetFileName(file),
                         supportsFastMode: false,
                         stop
-                    ) == ClassicSenderAction.Done;
+                    ) == StopAndWaitSenderAction.Done;
             }
 
             var options = new FastSendOptions(to.ToString()) { EncryptionKey = _key };

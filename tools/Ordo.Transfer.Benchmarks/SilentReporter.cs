@@ -12,7 +12,7 @@ internal sealed class SilentReporter : ISenderReporter, IReceiverReporter
     public long AckedBytes { get; private set; }
 
     /// <inheritdoc/>
-    public void WriteClassicStatusLine(string line) { }
+    public void WriteStopAndWaitStatusLine(string line) { }
 
     /// <inheritdoc/>
     public void ReportProgress(string name, long ackedBytes, long size) => AckedBytes = ackedBytes;
@@ -21,10 +21,10 @@ internal sealed class SilentReporter : ISenderReporter, IReceiverReporter
     public void OnReady() { }
 
     /// <inheritdoc/>
-    public void OnClassicEvent(
-        ClassicSessionEvent sessionEvent,
+    public void OnStopAndWaitSessionEvent(
+        StopAndWaitSessionEvent sessionEvent,
         Peer from,
-        ClassicStartMessage start,
+        StopAndWaitStartMessage start,
         long received
     ) { }
 

@@ -12,7 +12,7 @@ namespace Ordo.Transfer.Benchmarks;
 internal sealed class TftpTransfer : ITransferUnderTest
 {
     private readonly string _directory;
-    private readonly Process _server;
+    private readonly Process _serverProcess;
 
     /// <summary>Starts its server.</summary>
     /// <exception cref="CommandException">It is not installed.</exception>
@@ -27,7 +27,7 @@ internal sealed class TftpTransfer : ITransferUnderTest
             File.SetUnixFileMode(directory, (UnixFileMode)0x1FF);
         }
 
-        _server = StartProcess(
+        _serverProcess = StartProcess(
             "in.tftpd",
             "--foreground",
             "--listen",
@@ -87,9 +87,9 @@ internal sealed class TftpTransfer : ITransferUnderTest
     /// <inheritdoc/>
     public void Dispose()
     {
-        _server.Kill();
-        _server.WaitForExit();
-        _server.Dispose();
+        _serverProcess.Kill();
+        _serverProcess.WaitForExit();
+        _serverProcess.Dispose();
     }
 
     private static IPEndPoint FindFreeEndPoint()

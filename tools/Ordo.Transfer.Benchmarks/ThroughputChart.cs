@@ -10,7 +10,7 @@ internal static class ThroughputChart
     private const int TopMargin = 46;
     private const int GroupWidth = 58;
     private const int BarWidth = 15;
-    private const int Height = 300;
+    private const int PlotHeight = 300;
     private const int MinAxisExponent = 1;
     private const int MaxAxisExponent = 9;
 
@@ -28,7 +28,7 @@ internal static class ThroughputChart
         var svg = new StringBuilder();
         svg.AppendLine(
             CultureInfo.InvariantCulture,
-            $"""<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {width} {TopMargin + Height + 60}" font-family="sans-serif" font-size="12">"""
+            $"""<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {width} {TopMargin + PlotHeight + 60}" font-family="sans-serif" font-size="12">"""
         );
         svg.AppendLine("""<rect width="100%" height="100%" fill="white"/>""");
         DrawLegend(svg);
@@ -82,17 +82,17 @@ internal static class ThroughputChart
         TransferMeasurement?[] bars =
         [
             result.FastModeMeasurement,
-            result.ClassicModeMeasurement,
+            result.StopAndWaitMeasurement,
             result.TftpMeasurement,
         ];
         for (var i = 0; i < bars.Length; i++)
         {
-            if (bars[i] is { Bytes: > 0 } measurement)
+            if (bars[i] is { TransferredBytes: > 0 } measurement)
             {
                 var y = RateToY(measurement.BytesPerSecond);
                 svg.AppendLine(
                     CultureInfo.InvariantCulture,
-                    $"""<rect x="{x + 5 + (i * BarWidth)}" y="{y:0.#}" width="{BarWidth - 1}" height="{TopMargin + Height - y:0.#}" fill="{Series[i].Color}"/>"""
+                    $"""<rect x="{x + 5 + (i * BarWidth)}" y="{y:0.#}" width="{BarWidth - 1}" height="{TopMargin + PlotHeight - y:0.#}" fill="{Series[i].Color}"/>"""
                 );
             }
         }
@@ -100,11 +100,14 @@ internal static class ThroughputChart
         var middle = x + (GroupWidth / 2);
         svg.AppendLine(
             CultureInfo.InvariantCulture,
-            $"""<text x="{middle}" y="{TopMargin + Height + 18}" text-anchor="middle">{result.LossPercent} %</text><text x="{middle}" y="{TopMargin + Height + 34}" text-anchor="middle">{result.RoundTripMs} ms</text>"""
+            $"""<text x="{middle}" y="{TopMargin + PlotHeight + 18}" text-anchor="middle">{result.LossPercent} %</text><text x="{middle}" y="{TopMargin + PlotHeight + 34}" text-anchor="middle">{result.RoundTripMs} ms</text>"""
         );
     }
 
     private static double RateToY(double rate) =>
         TopMargin
-        + (Height * (1 - Math.Clamp((Math.Log10(rate) - MinAxisExponent) / (MaxAxisExponent - MinAxisExponent), 0, 1)));
+        + (
+            PlotHeight
+            * (1 - Math.Clamp((Math.Log10(rate) - MinAxisExponent) / (MaxAxisExponent - MinAxisExponent), 0, 1))
+        );
 }

@@ -23,7 +23,7 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
     private const int EthernetDatagramSize = 1_472;
 
     /// <summary>The classic protocol needs a round trip for each KB: this much of it tells its rate.</summary>
-    private const int ClassicFileSize = 20_000_000;
+    private const int StopAndWaitFileSize = 20_000_000;
 
     /// <summary>
     /// The best of these counts: what else the machine does slows one down, and nothing makes one faster than it is.
@@ -74,11 +74,11 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
             }
         }
 
-        using var classic = new InProcessTransfer(CreateFolder("there"), isClassic: true);
+        using var stopAndWait = new InProcessTransfer(CreateFolder("there"), isStopAndWait: true);
         WriteTableRow(
             "stop-and-wait",
             "1024",
-            FormatMegabytesPerSecond(MeasureBestRate(classic, CreateRandomFile("small", ClassicFileSize))),
+            FormatMegabytesPerSecond(MeasureBestRate(stopAndWait, CreateRandomFile("small", StopAndWaitFileSize))),
             "",
             ""
         );
@@ -179,9 +179,9 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
     {
         var createRelayOptions = CreateRelayOptionsFactory(loss, roundTripMs);
         var fast = MeasureFastMode(file, createRelayOptions);
-        var classic = MeasureThroughRelay(
+        var stopAndWait = MeasureThroughRelay(
             createRelayOptions,
-            new InProcessTransfer(CreateFolder("there"), isClassic: true),
+            new InProcessTransfer(CreateFolder("there"), isStopAndWait: true),
             file,
             timeLimit
         );
@@ -193,15 +193,15 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
             FormatNumber(roundTripMs),
             FormatMegabytesPerSecond(fast.BytesPerSecond),
             FormatIsComplete(fast),
-            FormatKilobytesPerSecond(classic.BytesPerSecond),
-            FormatIsComplete(classic),
+            FormatKilobytesPerSecond(stopAndWait.BytesPerSecond),
+            FormatIsComplete(stopAndWait),
             tftp is { } rateResult ? FormatKilobytesPerSecond(rateResult.BytesPerSecond) : "",
             tftp is { } completionResult ? FormatIsComplete(completionResult) : "",
-            tftp is { Bytes: > 0 } ratioResult
+            tftp is { TransferredBytes: > 0 } ratioResult
                 ? string.Create(CultureInfo.InvariantCulture, $"{fast.BytesPerSecond / ratioResult.BytesPerSecond:0}")
                 : ""
         );
-        return new NetworkBenchmarkResult((int)(loss * 100), roundTripMs, fast, classic, tftp);
+        return new NetworkBenchmarkResult((int)(loss * 100), roundTripMs, fast, stopAndWait, tftp);
     }
 
     private static Func<IPEndPoint, RelayOptions> CreateRelayOptionsFactory(double loss, int roundTripMs) =>

@@ -16,13 +16,13 @@ internal static class BenchTcpCommand
     /// <summary>Builds the verb.</summary>
     public static CliCommand Create()
     {
-        var connections = CliOptions.NumberOption(
+        var connections = CliOptions.IntegerOption(
             "--connections",
             $"How many clients ask at once. Default {DefaultConnections}.",
             1,
             TcpLoadGenerator.MaxConnections
         );
-        var depth = CliOptions.NumberOption(
+        var depth = CliOptions.IntegerOption(
             "--depth",
             $"How many numbers a client sends before it waits for their answers. Default {DefaultPipelineDepth}.",
             1,

@@ -61,7 +61,7 @@ internal static class BenchZmqCommand
     }
 
     /// <summary>The best of all rounds, for each.</summary>
-    private static async Task<(double Baseline, double Broker)> MeasureAsync(TimeSpan roundDuration)
+    private static async Task<(double BaselineRate, double BrokerRate)> MeasureAsync(TimeSpan roundDuration)
     {
         await using var printer = new LinePrinter(TextWriter.Null);
         using var baselineServer = new BaselineReplyServer();

@@ -14,7 +14,12 @@ internal sealed class InProcessBroker : IDisposable
     /// <param name="print">Takes the lines of its console.</param>
     public InProcessBroker(Action<string> print)
     {
-        _broker = new BrokerHost(new BrokerPorts("127.0.0.1", 0, 0, 0, 0), echoAll: false, print, TimeProvider.System);
+        _broker = new BrokerHost(
+            new BrokerEndpoints("127.0.0.1", 0, 0, 0, 0),
+            echoAll: false,
+            print,
+            TimeProvider.System
+        );
         _thread = new Thread(_broker.Run) { IsBackground = true, Name = "broker" };
         _thread.Start();
     }

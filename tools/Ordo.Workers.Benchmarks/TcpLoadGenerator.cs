@@ -36,7 +36,7 @@ internal sealed record TcpLoadGenerator(int ConnectionCount, int PipelineDepth, 
         var serverTask = RunOnThread(() => server.Run(stopServer.Token));
         try
         {
-            return await RunAsync(new HostAndPort($"{server.Address.Address}", server.Address.Port), stop);
+            return await RunAsync(new HostAndPort($"{server.LocalEndPoint.Address}", server.LocalEndPoint.Port), stop);
         }
         finally
         {

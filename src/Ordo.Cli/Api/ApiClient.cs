@@ -66,7 +66,7 @@ internal sealed class ApiClient(IReadOnlyList<ApiServer> servers, ApiTimeouts? t
     public JsonElement Send(ApiRequest request, out int status)
     {
         var response = SendWithRetries(request);
-        status = response.Status;
+        status = response.StatusCode;
         if (!response.IsSuccess)
         {
             throw new RequestRejectedException(GetErrorMessage(response), GetErrorCode(response));
@@ -136,7 +136,7 @@ internal sealed class ApiClient(IReadOnlyList<ApiServer> servers, ApiTimeouts? t
             || (isEndOfRound && (shouldSkipNextRound || attempts.AllCertificatesUntrusted));
     }
 
-    private ExchangeOutcome SendAttempt(ApiServer server, ApiRequest request, TimeSpan remaining)
+    private HttpExchangeOutcome SendAttempt(ApiServer server, ApiRequest request, TimeSpan remaining)
     {
         var timeout = request.IsIdempotent && _timeouts.PerAttempt < remaining ? _timeouts.PerAttempt : remaining;
         return HttpExchange.Send(server, request, timeout > TimeSpan.Zero ? timeout : TimeSpan.FromMilliseconds(1));
@@ -178,7 +178,7 @@ internal sealed class ApiClient(IReadOnlyList<ApiServer> servers, ApiTimeouts? t
             // What answers is no member; the status is all there is to tell.
         }
 
-        return $"The server answered with status {response.Status}.";
+        return $"The server answered with status {response.StatusCode}.";
     }
 }
 

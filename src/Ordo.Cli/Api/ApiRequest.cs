@@ -28,13 +28,13 @@ internal readonly record struct ApiBody(ReadOnlyMemory<byte> Bytes, string Conte
 
 /// <summary>A whole answer of the REST face.</summary>
 /// <param name="Body">The body: JSON, of a problem when the status is 400 or above.</param>
-internal sealed record ApiResponse(int Status, ReadOnlyMemory<byte> Body)
+internal sealed record ApiResponse(int StatusCode, ReadOnlyMemory<byte> Body)
 {
     /// <summary>Refused before it was ordered: it is not done, and another member may do it.</summary>
-    public bool IsUnavailable => Status == 503;
+    public bool IsUnavailable => StatusCode == 503;
 
     /// <summary>Submitted, and its outcome was not seen in time.</summary>
-    public bool IsOutcomeUnknown => Status == 504;
+    public bool IsOutcomeUnknown => StatusCode == 504;
 
-    public bool IsSuccess => Status is >= 200 and < 300;
+    public bool IsSuccess => StatusCode is >= 200 and < 300;
 }

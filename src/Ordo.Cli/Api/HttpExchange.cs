@@ -6,7 +6,7 @@ using System.Text;
 namespace Ordo.Cli.Api;
 
 /// <summary>What became of one request on one connection.</summary>
-internal readonly record struct ExchangeOutcome(ApiResponse? Response, bool WasSent, string Error);
+internal readonly record struct HttpExchangeOutcome(ApiResponse? Response, bool WasSent, string Error);
 
 /// <summary>One request and its answer over a connection of their own, in HTTP/1.1.</summary>
 /// <remarks>
@@ -25,7 +25,7 @@ internal static class HttpExchange
 
     private const string TimeoutError = "did not answer in time";
 
-    public static ExchangeOutcome Send(ApiServer server, ApiRequest request, TimeSpan timeout)
+    public static HttpExchangeOutcome Send(ApiServer server, ApiRequest request, TimeSpan timeout)
     {
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         using var timeoutSource = new CancellationTokenSource(timeout < ConnectTimeout ? timeout : ConnectTimeout);
@@ -40,13 +40,13 @@ internal static class HttpExchange
             isConnected = true;
             timeoutSource.CancelAfter(timeout);
             stream.Write([.. BuildRequestHead(server, request), .. request.Body.Bytes.Span]);
-            return new ExchangeOutcome(HttpResponseParser.Read(stream), WasSent: true, "");
+            return new HttpExchangeOutcome(HttpResponseParser.Read(stream), WasSent: true, "");
         }
         catch (Exception failure)
             when (failure is SocketException or IOException or ObjectDisposedException or AuthenticationException)
         {
             var error = timeoutSource.IsCancellationRequested ? TimeoutError : DescribeError(failure);
-            return new ExchangeOutcome(null, isConnected, error);
+            return new HttpExchangeOutcome(null, isConnected, error);
         }
     }
 

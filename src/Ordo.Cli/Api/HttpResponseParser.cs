@@ -9,7 +9,7 @@ namespace Ordo.Cli.Api;
 /// </summary>
 internal static class HttpResponseParser
 {
-    private const int MaxBytes = 64 * 1024 * 1024; // A list of all 100 000 sequences a cluster holds, with names of full length.
+    private const int MaxResponseBytes = 64 * 1024 * 1024; // A list of all 100 000 sequences a cluster holds, with names of full length.
 
     /// <exception cref="IOException">The connection ended too early, or what came is no such answer.</exception>
     public static ApiResponse Read(Stream stream)
@@ -25,14 +25,14 @@ internal static class HttpResponseParser
                 return response;
             }
 
-            if (read == 0 || length == MaxBytes)
+            if (read == 0 || length == MaxResponseBytes)
             {
                 throw new IOException("The answer is not whole.");
             }
 
             if (length == received.Length)
             {
-                Array.Resize(ref received, Math.Min(length * 2, MaxBytes));
+                Array.Resize(ref received, Math.Min(length * 2, MaxResponseBytes));
             }
         }
     }

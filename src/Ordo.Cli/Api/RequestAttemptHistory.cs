@@ -32,7 +32,7 @@ internal sealed class RequestAttemptHistory(ApiRequest request)
     public bool HasServerError => _lastServerError is not null;
 
     /// <param name="serverError">The sentence of the answer; null when there is none.</param>
-    public void Add(ApiServer server, ExchangeOutcome outcome, string? serverError)
+    public void Add(ApiServer server, HttpExchangeOutcome outcome, string? serverError)
     {
         AllConnectionsRefused &= !outcome.WasSent;
         MayHaveBeenApplied |= request.Method is not "GET" && (outcome.Response?.IsOutcomeUnknown ?? outcome.WasSent);

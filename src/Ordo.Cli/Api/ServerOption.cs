@@ -26,7 +26,7 @@ internal static class ServerOption
             },
         };
 
-    public static ApiClient CreateClient(this ParseResult parsed, Option<IReadOnlyList<ApiServer>?> option) =>
+    public static ApiClient CreateApiClient(this ParseResult parsed, Option<IReadOnlyList<ApiServer>?> option) =>
         new(parsed.GetServers(option));
 
     /// <summary>The option's servers, else those of the environment, else those of <c>ordo up</c>.</summary>

@@ -36,7 +36,7 @@ internal sealed record BenchOptions(
 internal sealed class BenchmarkSeries(string name, IBenchmarkWorkload load, int idsPerRequest)
 {
     private readonly List<List<LoadResult>> _roundResultsByPlan = [];
-    private readonly List<string> _violations = [];
+    private readonly List<string> _idViolations = [];
 
     public string Name => name;
 
@@ -53,7 +53,7 @@ internal sealed class BenchmarkSeries(string name, IBenchmarkWorkload load, int 
     public long CheckedIdCount { get; private set; }
 
     /// <summary>What is wrong with the ids, a sentence for each run.</summary>
-    public IReadOnlyList<string> Violations => _violations;
+    public IReadOnlyList<string> IdViolations => _idViolations;
 
     /// <summary>Makes all runs; each run of one load is followed by the same run of the next.</summary>
     public static async Task RunInterleavedAsync(
@@ -71,7 +71,7 @@ internal sealed class BenchmarkSeries(string name, IBenchmarkWorkload load, int 
                 foreach (var series in allSeries)
                 {
                     var roundSuffix = options.Rounds > 1 ? $", round {round} of {options.Rounds}" : "";
-                    progress.Show($"{series.Name}: {plan.CallerCount} callers, {plan.Target}{roundSuffix}");
+                    progress.Show($"{series.Name}: {plan.CallerCount} callers, {plan.TargetRole}{roundSuffix}");
                     await series.RunPlanAsync(plan, round, recorder, stop);
                 }
             }
@@ -79,11 +79,11 @@ internal sealed class BenchmarkSeries(string name, IBenchmarkWorkload load, int 
     }
 
     /// <summary>Ends the verb as failed when an id was lost or doubled.</summary>
-    public void ThrowIfViolations()
+    public void ThrowIfIdViolations()
     {
-        if (_violations.Count > 0)
+        if (_idViolations.Count > 0)
         {
-            throw new CommandException($"An id was lost or doubled: {string.Join("; ", _violations)}.");
+            throw new CommandException($"An id was lost or doubled: {string.Join("; ", _idViolations)}.");
         }
     }
 
@@ -92,10 +92,10 @@ internal sealed class BenchmarkSeries(string name, IBenchmarkWorkload load, int 
     private async Task RunPlanAsync(LoadPlan plan, int round, SampleRecorder recorder, CancellationToken stop)
     {
         var result = await LoadRun.RunAsync(load, plan, idsPerRequest, recorder, TimeProvider.System, stop);
-        CheckedIdCount += (long)result.TotalRequests * idsPerRequest;
-        if (result.Violation is { } violation)
+        CheckedIdCount += (long)result.TotalRequestCount * idsPerRequest;
+        if (result.IdViolation is { } violation)
         {
-            _violations.Add($"{plan.CallerCount} callers, {plan.Target}, round {round}: {violation}");
+            _idViolations.Add($"{plan.CallerCount} callers, {plan.TargetRole}, round {round}: {violation}");
         }
 
         if (round == 1)

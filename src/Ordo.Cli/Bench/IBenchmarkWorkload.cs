@@ -8,7 +8,7 @@ internal interface IBenchmarkWorkload
     int MemberCount { get; }
 
     /// <summary>Which member leads, counted from 0.</summary>
-    Task<int> FindLeaderAsync(CancellationToken stop);
+    Task<int> FindLeaderIndexAsync(CancellationToken stop);
 
     /// <summary>Begins anew, so that the first number of the next run is 1.</summary>
     void BeginRun();
@@ -16,7 +16,7 @@ internal interface IBenchmarkWorkload
     /// <summary>
     /// One request to a member, counted from 0: gives the number that came of it, or the first of several.
     /// </summary>
-    ValueTask<long> SendRequestAsync(int member);
+    ValueTask<long> RequestIdsAsync(int member);
 
     MemberResourceUsage GetResourceUsage();
 }
@@ -24,10 +24,14 @@ internal interface IBenchmarkWorkload
 /// <summary>
 /// What all members have spent since they started: flushes, processor time, bytes allocated. Null is not known.
 /// </summary>
-internal readonly record struct MemberResourceUsage(double? Flushes, TimeSpan? CpuTime, double? AllocatedBytes)
+internal readonly record struct MemberResourceUsage(double? DiskFlushCount, TimeSpan? CpuTime, double? AllocatedBytes)
 {
     public static MemberResourceUsage operator -(MemberResourceUsage end, MemberResourceUsage start) =>
-        new(end.Flushes - start.Flushes, end.CpuTime - start.CpuTime, end.AllocatedBytes - start.AllocatedBytes);
+        new(
+            end.DiskFlushCount - start.DiskFlushCount,
+            end.CpuTime - start.CpuTime,
+            end.AllocatedBytes - start.AllocatedBytes
+        );
 
     public static TimeSpan GetCpuTime(IEnumerable<int> processIds)
     {

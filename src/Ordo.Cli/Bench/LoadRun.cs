@@ -5,8 +5,8 @@ namespace Ordo.Cli.Bench;
 
 /// <summary>How many callers ask whom, and for how long.</summary>
 /// <param name="CallerCount">How many ask at the same time, each for the next one as soon as it has an answer.</param>
-/// <param name="Target">Where they ask: one of the names below.</param>
-internal sealed record LoadPlan(int CallerCount, string Target, TimeSpan WarmUp, TimeSpan Duration)
+/// <param name="TargetRole">Where they ask: one of the names below.</param>
+internal sealed record LoadPlan(int CallerCount, string TargetRole, TimeSpan WarmUp, TimeSpan Duration)
 {
     public const string LeaderTarget = "leader";
     public const string FollowerTarget = "follower";
@@ -14,24 +14,24 @@ internal sealed record LoadPlan(int CallerCount, string Target, TimeSpan WarmUp,
 }
 
 /// <summary>What came of a run, for the time that was measured.</summary>
-/// <param name="TotalRequests">How many were answered in all, before and after included: all of them were checked.</param>
-/// <param name="Violation">What is wrong with the numbers; null when each came once and none is missing.</param>
+/// <param name="TotalRequestCount">How many were answered in all, before and after included: all of them were checked.</param>
+/// <param name="IdViolation">What is wrong with the numbers; null when each came once and none is missing.</param>
 /// <param name="Warnings">What a reader of the figures has to know, a sentence each.</param>
 internal sealed record LoadResult(
     LoadPlan Plan,
-    int MeasuredRequests,
-    int TotalRequests,
-    double Seconds,
+    int MeasuredRequestCount,
+    int TotalRequestCount,
+    double MeasuredSeconds,
     double P50Ms,
     double P99Ms,
     MemberResourceUsage MemberUsage,
     TimeSpan ClientCpuTime,
     long ClientAllocatedBytes,
-    string? Violation,
+    string? IdViolation,
     IReadOnlyList<string> Warnings
 )
 {
-    public double RequestsPerSecond => MeasuredRequests / Seconds;
+    public double RequestsPerSecond => MeasuredRequestCount / MeasuredSeconds;
 }
 
 /// <summary>One run of callers against a cluster.</summary>
@@ -55,7 +55,7 @@ internal sealed class LoadRun(IBenchmarkWorkload load, SampleRecorder recorder, 
         CancellationToken stop
     )
     {
-        var leader = await load.FindLeaderAsync(stop);
+        var leader = await load.FindLeaderIndexAsync(stop);
         load.GetResourceUsage(); // The first look has members compile for a second, which belongs into the warm-up.
         recorder.Clear();
         load.BeginRun();
@@ -64,14 +64,17 @@ internal sealed class LoadRun(IBenchmarkWorkload load, SampleRecorder recorder, 
             Enumerable
                 .Range(0, plan.CallerCount)
                 .Select(caller =>
-                    Task.Run(() => run.RunCallerAsync(run.SelectTargetMember(plan.Target, caller, leader)), stop)
+                    Task.Run(
+                        () => run.RunCallerAsync(run.SelectTargetMemberIndex(plan.TargetRole, caller, leader)),
+                        stop
+                    )
                 )
         );
         try
         {
             await run.WaitForDurationOrCallersAsync(plan.WarmUp, callersTask, stop);
             var result = await run.MeasureAsync(plan, step, callersTask, stop);
-            return plan.Target == LoadPlan.AllMembersTarget || await load.FindLeaderAsync(stop) == leader
+            return plan.TargetRole == LoadPlan.AllMembersTarget || await load.FindLeaderIndexAsync(stop) == leader
                 ? result
                 : result with
                 {
@@ -119,7 +122,7 @@ internal sealed class LoadRun(IBenchmarkWorkload load, SampleRecorder recorder, 
             throw new CommandException($"No request was answered within {plan.Duration.TotalSeconds:0.###} s.");
         }
 
-        var (p50, p99) = recorder.ComputePercentiles(startCount, endCount);
+        var (p50, p99) = recorder.ComputeLatencyPercentiles(startCount, endCount);
         return new LoadResult(
             plan,
             endCount - startCount,
@@ -143,7 +146,7 @@ internal sealed class LoadRun(IBenchmarkWorkload load, SampleRecorder recorder, 
             ]
             : [];
 
-    private int SelectTargetMember(string target, int caller, int leader) =>
+    private int SelectTargetMemberIndex(string target, int caller, int leader) =>
         target switch
         {
             LoadPlan.LeaderTarget => leader,
@@ -158,7 +161,7 @@ internal sealed class LoadRun(IBenchmarkWorkload load, SampleRecorder recorder, 
             while (!_isStopping)
             {
                 var startedAt = Stopwatch.GetTimestamp();
-                var number = await load.SendRequestAsync(member);
+                var number = await load.RequestIdsAsync(member);
                 if (!recorder.Add(number, Stopwatch.GetElapsedTime(startedAt)))
                 {
                     break;

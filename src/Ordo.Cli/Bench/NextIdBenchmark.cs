@@ -6,16 +6,19 @@ using Ordo.CommandLine;
 namespace Ordo.Cli.Bench;
 
 /// <summary>What a member did during the whole benchmark, and where it stands after it.</summary>
-/// <param name="FileSystem">The type of the file system of its data; null is not known.</param>
+/// <param name="FileSystemType">The type of the file system of its data; null is not known.</param>
 internal sealed record BenchMemberStatistics(
     int Id,
-    double Flushes,
+    double DiskFlushCount,
     double FlushedBytes,
-    string? FileSystem,
+    string? FileSystemType,
     double ResidentBytes
 );
 
-internal sealed record NextIdBenchmarkResult(BenchmarkSeries Series, IReadOnlyList<BenchMemberStatistics> Members);
+internal sealed record NextIdBenchmarkResult(
+    BenchmarkSeries Series,
+    IReadOnlyList<BenchMemberStatistics> MemberStatistics
+);
 
 /// <summary>Measures ids per second and how long each takes, acknowledged after a flush on a majority.</summary>
 internal static class NextIdBenchmark
@@ -80,7 +83,7 @@ internal static class NextIdBenchmark
         CancellationToken stop
     )
     {
-        await load.FindLeaderAsync(stop);
+        await load.FindLeaderIndexAsync(stop);
         var before = members.Select(GetStatistics).ToList();
         var series = new BenchmarkSeries("ordo", load, idsPerRequest);
         await BenchmarkSeries.RunInterleavedAsync(options, [series], progress, stop);
@@ -89,7 +92,7 @@ internal static class NextIdBenchmark
             .Zip(before, (current, initial) =>
                 current with
                 {
-                    Flushes = current.Flushes - initial.Flushes,
+                    DiskFlushCount = current.DiskFlushCount - initial.DiskFlushCount,
                     FlushedBytes = current.FlushedBytes - initial.FlushedBytes,
                 }
             );

@@ -13,13 +13,13 @@ internal static class NextIdBenchmarkReport
     {
         WriteRuns(result.Series);
         var members = new TextTable("member", "flushes", "MB flushed", "file system", "RSS MiB");
-        foreach (var member in result.Members)
+        foreach (var member in result.MemberStatistics)
         {
             members.AddRow(
                 $"{member.Id}",
-                $"{member.Flushes:F0}",
+                $"{member.DiskFlushCount:F0}",
                 $"{member.FlushedBytes / BytesPerMegabyte:F1}",
-                member.FileSystem ?? "-",
+                member.FileSystemType ?? "-",
                 $"{member.ResidentBytes / BytesPerMebibyte:F0}"
             );
         }
@@ -34,16 +34,16 @@ internal static class NextIdBenchmarkReport
                 new
                 {
                     results = result.Series.BestResults.Select(run => ToJsonObject(run, result.Series.IdsPerRequest)),
-                    members = result.Members.Select(member => new
+                    members = result.MemberStatistics.Select(member => new
                     {
                         id = member.Id,
-                        flushes = member.Flushes,
+                        flushes = member.DiskFlushCount,
                         flushedBytes = member.FlushedBytes,
-                        fileSystem = member.FileSystem,
+                        fileSystem = member.FileSystemType,
                         residentBytes = member.ResidentBytes,
                     }),
                     checkedIds = result.Series.CheckedIdCount,
-                    violations = result.Series.Violations,
+                    violations = result.Series.IdViolations,
                 }
             )
         );
@@ -55,11 +55,11 @@ internal static class NextIdBenchmarkReport
         foreach (var run in series.BestResults)
         {
             table.AddRow(
-                FormatCallers(run.Plan) + (run.Warnings.Count > 0 ? " *" : ""),
+                FormatCallerCount(run.Plan) + (run.Warnings.Count > 0 ? " *" : ""),
                 $"{run.RequestsPerSecond * series.IdsPerRequest:F0}",
                 $"{run.P50Ms:F2}",
                 $"{run.P99Ms:F2}",
-                FormatPerId(run.MemberUsage.Flushes, "F2"),
+                FormatPerId(run.MemberUsage.DiskFlushCount, "F2"),
                 FormatPerId(run.MemberUsage.CpuTime?.TotalMicroseconds, "F1"),
                 FormatPerId(run.MemberUsage.AllocatedBytes, "F0"),
                 FormatPerId(run.ClientCpuTime.TotalMicroseconds, "F1"),
@@ -67,7 +67,7 @@ internal static class NextIdBenchmarkReport
             );
 
             string FormatPerId(double? total, string format) =>
-                total is { } sum ? (sum / run.MeasuredRequests / series.IdsPerRequest).ToString(format) : "-";
+                total is { } sum ? (sum / run.MeasuredRequestCount / series.IdsPerRequest).ToString(format) : "-";
         }
 
         table.Write();
@@ -78,13 +78,13 @@ internal static class NextIdBenchmarkReport
             var (run, warning) in series.BestResults.SelectMany(run => run.Warnings.Select(warning => (run, warning)))
         )
         {
-            Console.Out.WriteLine($"* {FormatCallers(run.Plan)} callers: {warning}.");
+            Console.Out.WriteLine($"* {FormatCallerCount(run.Plan)} callers: {warning}.");
         }
     }
 
     public static void WriteVerificationSummary(BenchmarkSeries series)
     {
-        if (series.Violations.Count == 0)
+        if (series.IdViolations.Count == 0)
         {
             Console.Out.WriteLine($"No id was lost or doubled: {series.CheckedIdCount} ids checked, warm-up included.");
         }
@@ -93,18 +93,18 @@ internal static class NextIdBenchmarkReport
     /// <summary>A run as programs read it.</summary>
     public static object ToJsonObject(LoadResult run, int idsPerRequest)
     {
-        var ids = (double)run.MeasuredRequests * idsPerRequest;
+        var ids = (double)run.MeasuredRequestCount * idsPerRequest;
         return new
         {
             callers = run.Plan.CallerCount,
-            target = run.Plan.Target,
+            target = run.Plan.TargetRole,
             idsPerRequest,
-            idsPerSecond = RoundToThreeDecimals(ids / run.Seconds),
+            idsPerSecond = RoundToThreeDecimals(ids / run.MeasuredSeconds),
             p50Ms = RoundToThreeDecimals(run.P50Ms),
             p99Ms = RoundToThreeDecimals(run.P99Ms),
             ids,
-            seconds = RoundToThreeDecimals(run.Seconds),
-            flushesPerId = RoundToThreeDecimals(run.MemberUsage.Flushes / ids),
+            seconds = RoundToThreeDecimals(run.MeasuredSeconds),
+            flushesPerId = RoundToThreeDecimals(run.MemberUsage.DiskFlushCount / ids),
             memberCpuMicrosPerId = RoundToThreeDecimals(run.MemberUsage.CpuTime?.TotalMicroseconds / ids),
             memberBytesPerId = RoundToThreeDecimals(run.MemberUsage.AllocatedBytes / ids),
             clientCpuMicrosPerId = RoundToThreeDecimals(run.ClientCpuTime.TotalMicroseconds / ids),
@@ -114,8 +114,8 @@ internal static class NextIdBenchmarkReport
     }
 
     /// <summary>How many callers there were, and where when it was one.</summary>
-    public static string FormatCallers(LoadPlan plan) =>
-        plan.Target == LoadPlan.AllMembersTarget ? $"{plan.CallerCount}" : $"{plan.CallerCount} {plan.Target}";
+    public static string FormatCallerCount(LoadPlan plan) =>
+        plan.TargetRole == LoadPlan.AllMembersTarget ? $"{plan.CallerCount}" : $"{plan.CallerCount} {plan.TargetRole}";
 
     private static double? RoundToThreeDecimals(double? value) => value is { } number ? Math.Round(number, 3) : null;
 }

@@ -36,7 +36,7 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
 
     // As long as names that people give: it travels with each request. In somebody's cluster it has to be one that is
     // not there.
-    private readonly string _sequencePrefix = $"bench-{Random.Shared.Next(0x1000000):x6}";
+    private readonly string _sequenceNamePrefix = $"bench-{Random.Shared.Next(0x1000000):x6}";
 
     private readonly OrdoClient[] _clients =
     [
@@ -52,7 +52,7 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
     /// <summary>The numbers of the members, in the order of the list.</summary>
     public IReadOnlyList<int> MemberIds => _memberIds;
 
-    public async Task<int> FindLeaderAsync(CancellationToken stop)
+    public async Task<int> FindLeaderIndexAsync(CancellationToken stop)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
         timeout.CancelAfter(LeaderTimeout);
@@ -70,7 +70,7 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
                 }
 
                 // A cluster that was just formed, or is electing, has none for a moment.
-                if (FindLatestLeader(infos) is { } leader)
+                if (FindLatestLeaderId(infos) is { } leader)
                 {
                     // When it is not among the members listed, the first of them stands in for it.
                     return Math.Max(0, Array.IndexOf(_memberIds, leader));
@@ -88,15 +88,15 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
     /// <summary>
     /// The member that leads in the newest term of these views: who has not heard of it may name an earlier leader.
     /// </summary>
-    public static int? FindLatestLeader(IEnumerable<ClusterInfo> infos) => infos.MaxBy(info => info.Term)?.LeaderId;
+    public static int? FindLatestLeaderId(IEnumerable<ClusterInfo> infos) => infos.MaxBy(info => info.Term)?.LeaderId;
 
     public void BeginRun()
     {
         _runCount++;
-        _sequences = [.. _clients.Select(client => client.GetSequence($"{_sequencePrefix}-{_runCount}"))];
+        _sequences = [.. _clients.Select(client => client.GetSequence($"{_sequenceNamePrefix}-{_runCount}"))];
     }
 
-    public ValueTask<long> SendRequestAsync(int member) =>
+    public ValueTask<long> RequestIdsAsync(int member) =>
         idsPerRequest == 1
             ? _sequences[member].NextAsync()
             : GetFirstIdAsync(_sequences[member].NextAsync(idsPerRequest), idsPerRequest);
@@ -159,7 +159,7 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
         using var timeout = new CancellationTokenSource(CleanupTimeout);
         for (var run = 1; run <= _runCount; run++)
         {
-            var name = $"{_sequencePrefix}-{run}";
+            var name = $"{_sequenceNamePrefix}-{run}";
             try
             {
                 await _clients[0].GetSequence(name).RemoveAsync(timeout.Token);
@@ -167,7 +167,7 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
             catch (Exception failure) when (failure is OrdoException or OperationCanceledException)
             {
                 StandardError.WriteLine(
-                    $"{(run < _runCount ? $"The sequences {name} to {_sequencePrefix}-{_runCount}" : $"The sequence {name}")} may be left in the cluster ('ordo seq rm' removes them): {failure.Message}"
+                    $"{(run < _runCount ? $"The sequences {name} to {_sequenceNamePrefix}-{_runCount}" : $"The sequence {name}")} may be left in the cluster ('ordo seq rm' removes them): {failure.Message}"
                 );
                 return;
             }

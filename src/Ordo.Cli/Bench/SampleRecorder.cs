@@ -36,7 +36,7 @@ internal sealed class SampleRecorder(int capacity, int callers)
     /// <summary>
     /// The times below which half, and 99 of 100, of the requests from one count to another stayed. It sorts them.
     /// </summary>
-    public (double P50Ms, double P99Ms) ComputePercentiles(int start, int end)
+    public (double P50Ms, double P99Ms) ComputeLatencyPercentiles(int start, int end)
     {
         if (end <= start)
         {

@@ -9,7 +9,7 @@ namespace Ordo.Cli.Clients;
 internal sealed class ConnectionMonitor : IDisposable
 {
     private readonly MeterListener _listener = new();
-    private volatile string? _currentMember;
+    private volatile string? _currentMemberAddress;
     private int _connectionCount;
 
     /// <summary>Begins to listen: clients that are to be seen are made afterwards.</summary>
@@ -27,7 +27,7 @@ internal sealed class ConnectionMonitor : IDisposable
     }
 
     /// <summary>The member of the newest connection, as host and port; null before the first.</summary>
-    public string? CurrentMember => _currentMember;
+    public string? CurrentMemberAddress => _currentMemberAddress;
 
     /// <summary>How often a connection was made after the first one.</summary>
     public int ReconnectCount => Math.Max(0, Volatile.Read(ref _connectionCount) - 1);
@@ -41,7 +41,7 @@ internal sealed class ConnectionMonitor : IDisposable
         {
             if (name == "member" && Uri.TryCreate(value as string, UriKind.Absolute, out var address))
             {
-                _currentMember = address.Authority;
+                _currentMemberAddress = address.Authority;
             }
         }
     }

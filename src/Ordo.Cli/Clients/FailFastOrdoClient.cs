@@ -62,7 +62,7 @@ internal sealed class FailFastOrdoClient(IReadOnlyList<ApiServer> servers) : IAs
                     return;
                 }
 
-                attempts.Add(server, new ExchangeOutcome(null, WasSent: false, error), serverError: null);
+                attempts.Add(server, new HttpExchangeOutcome(null, WasSent: false, error), serverError: null);
             }
 
             if (Stopwatch.GetElapsedTime(startedAt) >= ApiTimeouts.Default.TotalIfConnectionsRefused)

@@ -27,7 +27,7 @@ internal static class AccessCommand
         var command = new CliCommand("ls", "Lists the users and their rights.", "ordo access ls") { servers, json };
         command.SetAction(parsed =>
         {
-            var response = parsed.CreateClient(servers).Send(new ApiRequest("GET", "/v1/access"));
+            var response = parsed.CreateApiClient(servers).Send(new ApiRequest("GET", "/v1/access"));
             if (parsed.GetValue(json))
             {
                 Console.Out.WriteLine(response.GetRawText());
@@ -72,7 +72,7 @@ internal static class AccessCommand
         {
             Description = "Change the rights only; else the user gets a new token, which is printed once.",
         };
-        var quota = CliOptions.NumberOption(
+        var quota = CliOptions.IntegerOption(
             "--quota",
             "The percentage of each cluster quota that the user may use. Without it, the share stays as it is: at first 25, or 100 for a cluster admin.",
             1,
@@ -125,7 +125,7 @@ internal static class AccessCommand
             }
 
             parsed
-                .CreateClient(servers)
+                .CreateApiClient(servers)
                 .Send(
                     new ApiRequest("PUT", $"/v1/access/{parsed.GetRequiredValue(name)}")
                     {
@@ -154,7 +154,9 @@ internal static class AccessCommand
         };
         command.SetAction(parsed =>
         {
-            parsed.CreateClient(servers).Send(new ApiRequest("DELETE", $"/v1/access/{parsed.GetRequiredValue(name)}"));
+            parsed
+                .CreateApiClient(servers)
+                .Send(new ApiRequest("DELETE", $"/v1/access/{parsed.GetRequiredValue(name)}"));
             Console.Out.WriteLine($"{parsed.GetRequiredValue(name)} has no rights any more");
         });
         return command;

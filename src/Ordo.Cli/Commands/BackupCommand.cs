@@ -15,7 +15,7 @@ internal static class BackupCommand
     private const string StandardOutputPath = "-";
     private const string FileNamePrefix = "ordo-";
     private const string FileNameSuffix = ".backup";
-    private const string TimeFormat = "yyyyMMdd'T'HHmmss'Z'";
+    private const string FileNameTimeFormat = "yyyyMMdd'T'HHmmss'Z'";
 
     /// <summary>How soon a backup of a schedule is tried again that could not be taken.</summary>
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMinutes(1);
@@ -32,7 +32,7 @@ internal static class BackupCommand
             ),
         };
         var every = DurationOption.ForInterval("Goes on, and takes one so often.");
-        var keep = CliOptions.NumberOption(
+        var keep = CliOptions.IntegerOption(
             "--keep",
             "How many stay in the directory; older ones are removed once a new one is whole.",
             1,
@@ -123,7 +123,7 @@ internal static class BackupCommand
         var file = job.IsDirectory
             ? Path.Combine(
                 job.Path,
-                $"{FileNamePrefix}{DateTime.UtcNow.ToString(TimeFormat, CultureInfo.InvariantCulture)}{FileNameSuffix}"
+                $"{FileNamePrefix}{DateTime.UtcNow.ToString(FileNameTimeFormat, CultureInfo.InvariantCulture)}{FileNameSuffix}"
             )
             : job.Path;
         try
@@ -135,7 +135,7 @@ internal static class BackupCommand
                 return;
             }
 
-            await WriteFileAsync(job.Servers, file, stop);
+            await WriteBackupFileAsync(job.Servers, file, stop);
             if (job is { IsDirectory: true, KeepCount: { } keep })
             {
                 Array.ForEach(
@@ -169,14 +169,18 @@ internal static class BackupCommand
         && name.EndsWith(FileNameSuffix, StringComparison.Ordinal)
         && DateTime.TryParseExact(
             name[FileNamePrefix.Length..^FileNameSuffix.Length],
-            TimeFormat,
+            FileNameTimeFormat,
             CultureInfo.InvariantCulture,
             DateTimeStyles.None,
             out _
         );
 
     /// <summary>The file gets its name once it is whole, checked and on the disk.</summary>
-    private static async Task WriteFileAsync(IReadOnlyList<ApiServer> servers, string file, CancellationToken stop)
+    private static async Task WriteBackupFileAsync(
+        IReadOnlyList<ApiServer> servers,
+        string file,
+        CancellationToken stop
+    )
     {
         var partial = file + ".partial";
         OwnerOnlyFiles.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(file))!);

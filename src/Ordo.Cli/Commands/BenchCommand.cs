@@ -13,10 +13,10 @@ internal static class BenchCommand
 {
     private const int MaxCallers = 65_536;
     private const int MaxMembers = 9;
-    private static readonly int[] DefaultCallers = [1, 64, 256];
+    private static readonly int[] DefaultCallerCounts = [1, 64, 256];
 
     public static CliCommand Create() =>
-        new("bench", "Measures on this machine.", "ordo bench next") { CreateNextCommand() };
+        new("bench", "Measures on this machine.", "ordo bench next") { CreateNextIdCommand() };
 
     /// <summary>
     /// Gives a verb the options of all that measure under load, and what it does until a signal stops it.
@@ -50,7 +50,7 @@ internal static class BenchCommand
         );
         var roundsDescription =
             $"How often each run is repeated; the fastest counts. {defaultRounds} when it is not given.";
-        var rounds = CliOptions.NumberOption("--rounds", roundsDescription, 1, 100);
+        var rounds = CliOptions.IntegerOption("--rounds", roundsDescription, 1, 100);
         var (data, json) = (CreateDataDirectoryOption(), CliOptions.JsonOption());
         foreach (var option in new Option[] { callers, seconds, warmUp, rounds, data, json })
         {
@@ -60,7 +60,7 @@ internal static class BenchCommand
         command.SetAction(parsed =>
         {
             var options = new BenchOptions(
-                parsed.GetValue(callers) ?? DefaultCallers,
+                parsed.GetValue(callers) ?? DefaultCallerCounts,
                 parsed.GetValue(seconds) ?? TimeSpan.FromSeconds(5),
                 parsed.GetValue(warmUp) ?? TimeSpan.FromSeconds(2),
                 (int)(parsed.GetValue(rounds) ?? defaultRounds),
@@ -71,8 +71,8 @@ internal static class BenchCommand
         return command;
     }
 
-    public static Option<long?> CreateMembersOption() =>
-        CliOptions.NumberOption(
+    public static Option<long?> CreateMemberCountOption() =>
+        CliOptions.IntegerOption(
             "--members",
             "How many members its cluster gets; 3 when it is not given.",
             1,
@@ -100,10 +100,10 @@ internal static class BenchCommand
         }
     }
 
-    private static CliCommand CreateNextCommand()
+    private static CliCommand CreateNextIdCommand()
     {
-        var members = CreateMembersOption();
-        var count = CliOptions.NumberOption(
+        var members = CreateMemberCountOption();
+        var count = CliOptions.IntegerOption(
             "--count",
             "How many ids each request asks for; 1 when it is not given.",
             1,
@@ -145,7 +145,7 @@ internal static class BenchCommand
                 ? NextIdBenchmarkReport.WriteJson
                 : NextIdBenchmarkReport.WriteText;
             write(result);
-            result.Series.ThrowIfViolations();
+            result.Series.ThrowIfIdViolations();
         });
     }
 

@@ -73,7 +73,7 @@ internal static class ClusterCommand
     private static CliCommand CreateTransferLeaderCommand()
     {
         var servers = ServerOption.Create();
-        var member = CliOptions.NumberArgument(
+        var member = CliOptions.IntegerArgument(
             "ID",
             "Who is to lead; whoever suits best when it is not given.",
             1,
@@ -94,7 +94,7 @@ internal static class ClusterCommand
         {
             var targetId = parsed.GetValue(member);
             var response = parsed
-                .CreateClient(servers)
+                .CreateApiClient(servers)
                 .Send(
                     new ApiRequest("POST", "/v1/cluster/transfer-leader")
                     {

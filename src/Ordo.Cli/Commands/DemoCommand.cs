@@ -10,7 +10,7 @@ internal static class DemoCommand
 {
     public static CliCommand Create()
     {
-        var kills = CliOptions.NumberOption(
+        var kills = CliOptions.IntegerOption(
             "--kills",
             "How often the leader is killed; 3 when it is not given.",
             0,
@@ -65,9 +65,9 @@ internal static class DemoCommand
         }
 
         Console.Out.WriteLine(json ? FormatJson(result) : FormatText(result));
-        return result.Violation is null
+        return result.IdViolation is null
             ? 0
-            : throw new CommandException($"An id was lost or doubled: {result.Violation}.");
+            : throw new CommandException($"An id was lost or doubled: {result.IdViolation}.");
     }
 
     private static string FormatText(DemoResult result)
@@ -75,8 +75,8 @@ internal static class DemoCommand
         var failoverSummary =
             result.Failovers.Count == 0
                 ? "nobody was killed"
-                : $"gaps of {string.Join(", ", result.Failovers.Select(kill => $"{kill.FailoverTime.TotalMilliseconds:F0}"))} ms, longest wait of a caller {result.Failovers.Max(kill => kill.LongestWait).TotalMilliseconds:F0} ms";
-        return result.Violation is null
+                : $"gaps of {string.Join(", ", result.Failovers.Select(kill => $"{kill.FailoverTime.TotalMilliseconds:F0}"))} ms, longest wait of a caller {result.Failovers.Max(kill => kill.LongestCallerWait).TotalMilliseconds:F0} ms";
+        return result.IdViolation is null
             ? $"{result.IdCount} ids given, none lost, none doubled; {failoverSummary}"
             : $"{result.IdCount} ids given; {failoverSummary}";
     }
@@ -86,12 +86,12 @@ internal static class DemoCommand
             new
             {
                 ids = result.IdCount,
-                violation = result.Violation,
+                violation = result.IdViolation,
                 kills = result.Failovers.Select(kill => new
                 {
                     member = kill.KilledMemberId,
                     failoverMs = Math.Round(kill.FailoverTime.TotalMilliseconds, 1),
-                    longestWaitMs = Math.Round(kill.LongestWait.TotalMilliseconds, 1),
+                    longestWaitMs = Math.Round(kill.LongestCallerWait.TotalMilliseconds, 1),
                     leader = kill.NewLeaderId,
                     recoveryMs = Math.Round(kill.MemberRestartTime.TotalMilliseconds, 1),
                 }),

@@ -36,7 +36,7 @@ internal static class LabCommand
                 "Where lab.zip of the release was unpacked. Not needed beside the sources: the page is built from them.",
             HelpName = "FOLDER",
         };
-        var port = CliOptions.NumberOption(
+        var port = CliOptions.IntegerOption(
             "--port",
             $"The port of the page on this machine; {DefaultPort} when it is not given.",
             1,
@@ -65,7 +65,7 @@ internal static class LabCommand
             using var page = await LabWebAssets.FindOrBuildAsync(folder, stop.Token);
             using var files = new PhysicalFileProvider(page.Folder);
             var address = new IPEndPoint(IPAddress.Loopback, port);
-            await using var app = CreateServer(address);
+            await using var app = CreateWebServer(address);
             app.Use(
                 async (context, next) =>
                 {
@@ -103,7 +103,7 @@ internal static class LabCommand
         return 0;
     }
 
-    private static WebApplication CreateServer(IPEndPoint address)
+    private static WebApplication CreateWebServer(IPEndPoint address)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton<IHostLifetime, NoopHostLifetime>().AddCors();

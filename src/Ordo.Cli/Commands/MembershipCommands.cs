@@ -18,13 +18,13 @@ internal static class MembershipCommands
 
     public static IEnumerable<CliCommand> Create() =>
         [
-            CreateAddCommand(),
+            CreateAddMemberCommand(),
             CreateMemberChangeCommand("promote"),
             CreateMemberChangeCommand("remove"),
             CreateMemberChangeCommand("replace"),
         ];
 
-    private static CliCommand CreateAddCommand()
+    private static CliCommand CreateAddMemberCommand()
     {
         var servers = ServerOption.Create();
         var address = CliOptions.AddressArgument(
@@ -52,7 +52,7 @@ internal static class MembershipCommands
             var body = JsonSerializer.Serialize(
                 new { add = $"{parsed.GetRequiredValue(address)}", learner = isLearner }
             );
-            var client = parsed.CreateClient(servers);
+            var client = parsed.CreateApiClient(servers);
             WaitForRole(client, ChangeMembership(client, body));
         });
         return command;
@@ -61,7 +61,7 @@ internal static class MembershipCommands
     private static CliCommand CreateMemberChangeCommand(string name)
     {
         var servers = ServerOption.Create();
-        var member = CliOptions.NumberArgument("ID", "The member's number.", 1, ClusterFile.MaxMembers);
+        var member = CliOptions.IntegerArgument("ID", "The member's number.", 1, ClusterFile.MaxMembers);
         var description = name switch
         {
             "promote" => "Gives a learner a vote.",
@@ -71,7 +71,7 @@ internal static class MembershipCommands
         var command = new CliCommand(name, description, $"ordo cluster {name} 2") { member, servers };
         command.SetAction(parsed =>
         {
-            var client = parsed.CreateClient(servers);
+            var client = parsed.CreateApiClient(servers);
             var memberId = ChangeMembership(client, $$"""{"{{name}}":{{parsed.GetRequiredValue(member)}}}""");
             if (name == "remove")
             {

@@ -14,7 +14,7 @@ internal static class NextCliCommand
     public static CliCommand Create()
     {
         var name = NameArgument.ForSequence("The sequence; it is created when there is none.");
-        var count = CliOptions.NumberOption(
+        var count = CliOptions.IntegerOption(
             "--count",
             "How many ids; 1 when it is not given. At most 1000 with a format.",
             1,
@@ -100,7 +100,7 @@ internal static class NextCliCommand
             else
             {
                 RequestIds(
-                    parsed.CreateClient(servers),
+                    parsed.CreateApiClient(servers),
                     sequence,
                     idCount,
                     parsed.GetValue(key),
@@ -149,7 +149,7 @@ internal static class NextCliCommand
         await using var client = new FailFastOrdoClient(servers);
         await new IdWatchLoop(
             plan,
-            token => client.NextAsync(plan.Sequence, plan.Count, key: null, token),
+            token => client.NextAsync(plan.SequenceName, plan.IdsPerRequest, key: null, token),
             connections,
             statistics,
             Console.Out,

@@ -23,7 +23,7 @@ internal static class QuotasCommand
         };
         command.SetAction(parsed =>
         {
-            var response = parsed.CreateClient(servers).Send(new ApiRequest("GET", "/v1/cluster/quotas"));
+            var response = parsed.CreateApiClient(servers).Send(new ApiRequest("GET", "/v1/cluster/quotas"));
             if (parsed.GetValue(json))
             {
                 Console.Out.WriteLine(response.GetRawText());

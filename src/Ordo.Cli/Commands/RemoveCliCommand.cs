@@ -39,7 +39,7 @@ internal static class RemoveCliCommand
                 ConfirmRemoval($"the {kind} '{targetName}' and {contents}", targetName);
             }
 
-            var response = parsed.CreateClient(servers).Send(new ApiRequest("DELETE", $"/v1/{kind}s/{targetName}"));
+            var response = parsed.CreateApiClient(servers).Send(new ApiRequest("DELETE", $"/v1/{kind}s/{targetName}"));
             response.PrintAsJsonOrText(parsed.GetValue(json), $"removed {targetName}");
         });
         return command;

@@ -65,13 +65,13 @@ internal static class RestoreCommand
             HelpName = "DIR",
             Required = true,
         };
-        var members = CliOptions.NumberOption(
+        var members = CliOptions.IntegerOption(
             "--members",
             "How many members the new cluster gets; 3 when it is not given.",
             1,
             9
         );
-        var basePort = CliOptions.NumberOption(
+        var basePort = CliOptions.IntegerOption(
             "--base-port",
             "Member i listens from this port + 10·i on; 7400 when it is not given.",
             1,
@@ -82,13 +82,13 @@ internal static class RestoreCommand
             Description = "The ordo.json of members that 'ordo serve' runs on machines of their own.",
             HelpName = "FILE",
         };
-        var member = CliOptions.NumberOption(
+        var member = CliOptions.IntegerOption(
             "--member",
             "With --config: who begins; the first one when it is not given. The others start with empty directories.",
             1,
             ClusterFile.MaxMembers
         );
-        var releases = new FenceReleaseOptions();
+        var releases = new RestoreFenceReleaseOptions();
         command.Add(source);
         Array.ForEach<Option>([data, members, basePort, config, member], command.Add);
         releases.AddTo(command);
@@ -147,7 +147,7 @@ internal static class RestoreCommand
                 missingNames.UnionWith(
                     releases.Select(release => release.Name).Where(name => !backup.Sequences.TryGet(name, out _))
                 );
-                var others = target.Cluster.Members.Select(member => member.Id).Where(id => id != target.MemberId);
+                var others = target.ClusterFile.Members.Select(member => member.Id).Where(id => id != target.MemberId);
                 var first = new MemberId(target.MemberId);
                 return (
                     cluster,
@@ -163,7 +163,7 @@ internal static class RestoreCommand
                     )
                 );
             });
-            var backupTime = DateTimeOffset.FromUnixTimeMilliseconds(state.TimeMs);
+            var backupTime = DateTimeOffset.FromUnixTimeMilliseconds(state.ClusterTimeMs);
             Console.Out.WriteLine(
                 $"restored cluster {sourceClusterId} as of {backupTime:yyyy-MM-dd HH:mm:ss} UTC as the new cluster {configuration.ClusterId}"
             );
@@ -172,12 +172,16 @@ internal static class RestoreCommand
             {
                 var exists = state.Sequences.TryGet(release.Name, out var sequence);
                 Console.Out.WriteLine(
-                    FenceReleaseOptions.FormatReleaseResult(release, !missingNames.Contains(release.Name), exists)
+                    RestoreFenceReleaseOptions.FormatReleaseResult(
+                        release,
+                        !missingNames.Contains(release.Name),
+                        exists
+                    )
                 );
                 if (exists)
                 {
                     var periods = state.Registers.DescribeRegister(release.Name)?.Periods ?? [];
-                    FenceReleaseWarning.WriteIfBelowLastIssuedNumber(
+                    RestoreFenceReleaseWarning.WriteIfBelowLastIssuedNumber(
                         release,
                         sequence.LastId,
                         sequence.Step,
@@ -221,7 +225,7 @@ internal static class RestoreCommand
     /// <param name="ConfigPath">The <c>ordo.json</c> that is to be written; null for one that is there.</param>
     private sealed record RestoreTarget(
         string DataDirectory,
-        ClusterFile Cluster,
+        ClusterFile ClusterFile,
         int MemberId,
         string MemberDataDirectory,
         bool IsSecure,
@@ -256,8 +260,8 @@ internal static class RestoreCommand
                 cluster,
                 first,
                 System.IO.Path.GetFullPath(data),
-                options.Tls.Ca.Length > 0,
-                options.Backend == "etcd" ? options.ClusterName : null,
+                options.TlsFiles.CaPath.Length > 0,
+                options.LogBackendName == "etcd" ? options.ClusterName : null,
                 ConfigPath: null,
                 $"ordo serve --config {config} --member {first} --data {data}; then the others, each with an "
                     + "empty directory and without --bootstrap"
@@ -318,7 +322,7 @@ internal static class RestoreCommand
                 );
                 if (ConfigPath is not null)
                 {
-                    Cluster.Save(ConfigPath);
+                    ClusterFile.Save(ConfigPath);
                     new PosixDisk(DataDirectory).FlushDirectory();
                 }
 

@@ -5,7 +5,7 @@ namespace Ordo.Cli.Commands;
 /// <summary>Tells the operator what a restore may have undone, and what is left to do.</summary>
 internal static class RestoreReport
 {
-    private const int MaxFencesListed = 50;
+    private const int MaxRestoreFencesListed = 50;
 
     /// <param name="output">Where to write.</param>
     /// <param name="state">The state with which the new cluster starts.</param>
@@ -25,8 +25,8 @@ internal static class RestoreReport
             """
         );
         output.WriteLine();
-        WriteUsers(output, state.Access.Users, newAdminToken);
-        WriteFences(output, state);
+        WriteUsers(output, state.AccessControl.Users, newAdminToken);
+        WriteRestoreFences(output, state);
     }
 
     private static void WriteUsers(TextWriter output, IReadOnlyList<AccessUser> users, string? newAdminToken)
@@ -66,9 +66,9 @@ internal static class RestoreReport
         );
     }
 
-    private static void WriteFences(TextWriter output, OrdoState state)
+    private static void WriteRestoreFences(TextWriter output, OrdoState state)
     {
-        var fences = state.Sequences.ListFences();
+        var fences = state.Sequences.ListActiveRestoreFences();
         if (fences.Count == 0)
         {
             return;
@@ -76,15 +76,15 @@ internal static class RestoreReport
 
         output.WriteLine();
         output.WriteLine("These are fenced, and issue no numbers until you release them:");
-        foreach (var fence in fences.Take(MaxFencesListed))
+        foreach (var fence in fences.Take(MaxRestoreFencesListed))
         {
-            var suffix = fence.State == FenceState.Inherited ? " (already fenced in the backup)" : "";
-            output.WriteLine($"  {FormatFence(fence, state)}{suffix}");
+            var suffix = fence.State == RestoreFenceState.Inherited ? " (already fenced in the backup)" : "";
+            output.WriteLine($"  {FormatRestoreFence(fence, state)}{suffix}");
         }
 
-        if (fences.Count > MaxFencesListed)
+        if (fences.Count > MaxRestoreFencesListed)
         {
-            output.WriteLine($"  and {fences.Count - MaxFencesListed} more");
+            output.WriteLine($"  and {fences.Count - MaxRestoreFencesListed} more");
         }
 
         output.WriteLine(
@@ -93,7 +93,7 @@ internal static class RestoreReport
         );
     }
 
-    private static string FormatFence(Fence fence, OrdoState state)
+    private static string FormatRestoreFence(RestoreFence fence, OrdoState state)
     {
         if (fence.TargetName.Length == 0)
         {
@@ -105,8 +105,8 @@ internal static class RestoreReport
             return state.Sequences.TryGet(fence.TargetName, out _) ? fence.TargetName : $"{fence.TargetName} (removed)";
         }
 
-        return fence.Period is { } period
-            ? $"{fence.TargetName}: period {register.Rule.GetPeriodName(period)}"
+        return fence.PeriodStart is { } period
+            ? $"{fence.TargetName}: period {register.PeriodRule.GetPeriodName(period)}"
             : $"{fence.TargetName}: every period that the backup does not know";
     }
 }

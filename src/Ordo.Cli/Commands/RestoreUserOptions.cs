@@ -63,9 +63,9 @@ internal sealed class RestoreUserOptions
         );
     }
 
-    /// <param name="DroppedUsers">The users that were named.</param>
+    /// <param name="DroppedUserNames">The users that were named.</param>
     /// <param name="NewAdminToken">The token of the admin that replaces all users. Null if users are kept.</param>
-    internal sealed record UserChanges(IReadOnlyList<string> DroppedUsers, string? NewAdminToken)
+    internal sealed record UserChanges(IReadOnlyList<string> DroppedUserNames, string? NewAdminToken)
     {
         /// <summary>Makes these changes to the state of a backup.</summary>
         /// <remarks>
@@ -75,7 +75,7 @@ internal sealed class RestoreUserOptions
         /// <returns>The dropped names that the backup does not know.</returns>
         public IReadOnlyList<string> ApplyTo(OrdoState backup, DateTimeOffset now)
         {
-            var users = backup.Access.Users;
+            var users = backup.AccessControl.Users;
             if (NewAdminToken is not null)
             {
                 backup.RevokeCertificates(name: null, now.ToUnixTimeMilliseconds());
@@ -83,9 +83,13 @@ internal sealed class RestoreUserOptions
                 return [];
             }
 
-            var unknown = DroppedUsers.Except(users.Select(user => user.Name)).ToList();
+            var unknown = DroppedUserNames.Except(users.Select(user => user.Name)).ToList();
             unknown.ForEach(name => backup.RevokeCertificates(name, now.ToUnixTimeMilliseconds()));
-            ClusterRestore.ApplyUserChanges(backup, DroppedUsers.Except(unknown).Select(CreateDropUserCommand), now);
+            ClusterRestore.ApplyUserChanges(
+                backup,
+                DroppedUserNames.Except(unknown).Select(CreateDropUserCommand),
+                now
+            );
             return unknown;
         }
 

@@ -19,12 +19,12 @@ internal static class SeqCommand
             CreateCreateCommand(),
             CreateShowCommand(),
             CreateSetCommand(),
-            CreateReleaseCommand(),
+            CreateReleaseFenceCommand(),
             CreateRemoveCommand(),
-            RegisterCommands.CreateRegisterCommand(),
-            RegisterCommands.CreateVoidNumberCommand(),
-            RegisterCommands.CreateClosePeriodCommand(),
-            RegisterCommands.CreateCheckCommand(),
+            NumberRegisterCommands.CreateRegisterCommand(),
+            NumberRegisterCommands.CreateVoidNumberCommand(),
+            NumberRegisterCommands.CreateClosePeriodCommand(),
+            NumberRegisterCommands.CreateReconcileCommand(),
         };
 
     private static CliCommand CreateListCommand()
@@ -38,7 +38,7 @@ internal static class SeqCommand
         };
         command.SetAction(parsed =>
         {
-            var response = parsed.CreateClient(servers).Send(new ApiRequest("GET", "/v1/sequences"));
+            var response = parsed.CreateApiClient(servers).Send(new ApiRequest("GET", "/v1/sequences"));
             if (parsed.GetValue(json))
             {
                 Console.Out.WriteLine(response.GetRawText());
@@ -70,7 +70,7 @@ internal static class SeqCommand
             HelpName = "N|PERIOD=N",
             AllowMultipleArgumentsPerToken = false,
         };
-        var step = CliOptions.NumberOption(
+        var step = CliOptions.IntegerOption(
             "--step",
             "How far the next id is from the one before; 1 when it is not given.",
             1,
@@ -134,7 +134,7 @@ internal static class SeqCommand
             );
             var sequence = parsed.GetRequiredValue(name);
             var response = parsed
-                .CreateClient(servers)
+                .CreateApiClient(servers)
                 .Send(new ApiRequest("PUT", $"/v1/sequences/{sequence}") { Body = body }, out var status);
             var removalHint =
                 !response.TryGetProperty("removedNext", out var next) ? ""
@@ -172,7 +172,7 @@ internal static class SeqCommand
         command.SetAction(parsed =>
         {
             var path = $"/v1/sequences/{parsed.GetRequiredValue(name)}{(parsed.GetValue(local) ? "?read=local" : "")}";
-            var response = parsed.CreateClient(servers).Send(new ApiRequest("GET", path));
+            var response = parsed.CreateApiClient(servers).Send(new ApiRequest("GET", path));
             if (parsed.GetValue(json))
             {
                 Console.Out.WriteLine(response.GetRawText());
@@ -243,7 +243,7 @@ internal static class SeqCommand
             if (parsed.GetValue(format) is { } newFormat)
             {
                 var changed = parsed
-                    .CreateClient(servers)
+                    .CreateApiClient(servers)
                     .Send(
                         new ApiRequest("PATCH", $"/v1/sequences/{sequence}")
                         {
@@ -259,7 +259,7 @@ internal static class SeqCommand
             }
 
             var response = parsed
-                .CreateClient(servers)
+                .CreateApiClient(servers)
                 .Send(
                     new ApiRequest("PATCH", $"/v1/sequences/{sequence}")
                     {
@@ -274,9 +274,9 @@ internal static class SeqCommand
         return command;
     }
 
-    private static CliCommand CreateReleaseCommand()
+    private static CliCommand CreateReleaseFenceCommand()
     {
-        var options = new FenceReleaseOptions();
+        var options = new RestoreFenceReleaseOptions();
         var servers = ServerOption.Create();
         var command = new CliCommand(
             "release",
@@ -302,14 +302,14 @@ internal static class SeqCommand
                 );
             }
 
-            var client = parsed.CreateClient(servers);
+            var client = parsed.CreateApiClient(servers);
             foreach (var release in releases)
             {
                 var (name, above, advance) = release;
                 var body =
                     release.LastUsedNumbers.Count > 0 ? JsonText.Serialize(new { Above = release.LastUsedNumbers })
-                    : release.AllowNew ? """{"allowNew":true}"""
-                    : release.NeverUsed ? """{"neverUsed":true}"""
+                    : release.AllowNewNamesOrPeriods ? """{"allowNew":true}"""
+                    : release.IsSequenceNeverUsed ? """{"neverUsed":true}"""
                     : above > 0 ? $$"""{"above":{{above}}}"""
                     : advance > 0 ? $$"""{"advance":{{advance}}}"""
                     : "{}";
@@ -322,12 +322,12 @@ internal static class SeqCommand
                 );
                 var released = above > 0 || release.LastUsedNumbers.Count > 0 ? FindSequence(client, name) : null;
                 Console.Out.WriteLine(
-                    FenceReleaseOptions.FormatReleaseResult(release, existed, exists: released is not null)
+                    RestoreFenceReleaseOptions.FormatReleaseResult(release, existed, exists: released is not null)
                 );
                 if (released is { } sequence)
                 {
                     var periods = sequence.GetArrayItems("periods");
-                    FenceReleaseWarning.WriteIfBelowLastIssuedNumber(
+                    RestoreFenceReleaseWarning.WriteIfBelowLastIssuedNumber(
                         release,
                         sequence.GetRequiredInt64("last"),
                         sequence.GetRequiredInt64("step"),

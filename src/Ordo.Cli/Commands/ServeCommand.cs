@@ -78,7 +78,7 @@ internal static class ServeCommand
                 Add("data", parsed.GetValue(data));
                 Add("bootstrap", parsed.GetValue(bootstrap) ? "true" : null);
                 Add("insecure", parsed.GetValue(insecure) ? "true" : null);
-                Add(Settings.Backend.Key, parsed.GetValue(backend));
+                Add(Settings.LogBackend.Key, parsed.GetValue(backend));
                 Add(Settings.EtcdServers.Key, parsed.GetValue(etcd));
                 foreach (var (key, value) in parsed.GetValue(set) ?? [])
                 {

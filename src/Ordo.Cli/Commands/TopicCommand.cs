@@ -25,7 +25,7 @@ internal static class TopicCommand
             CreateCreateCommand(),
             CreateShowCommand(),
             CreateSetCommand(),
-            CreateMoveConsumerCommand(),
+            CreateSetConsumerOffsetCommand(),
             CreateSkipMessageCommand(),
             RemoveCliCommand.Create(
                 "topic",
@@ -47,7 +47,7 @@ internal static class TopicCommand
         };
         command.SetAction(parsed =>
         {
-            var response = parsed.CreateClient(servers).Send(new ApiRequest("GET", "/v1/topics"));
+            var response = parsed.CreateApiClient(servers).Send(new ApiRequest("GET", "/v1/topics"));
             if (parsed.GetValue(json))
             {
                 Console.Out.WriteLine(response.GetRawText());
@@ -86,10 +86,10 @@ internal static class TopicCommand
         )
         {
             name,
-            retention.MaxMessages,
-            retention.MaxBytes,
-            retention.MaxAge,
-            retention.RequireCheckpoint,
+            retention.MaxMessagesOption,
+            retention.MaxBytesOption,
+            retention.MaxAgeOption,
+            retention.RequireCheckpointOption,
             servers,
             json,
         };
@@ -97,7 +97,7 @@ internal static class TopicCommand
         {
             var topic = parsed.GetRequiredValue(name);
             var response = parsed
-                .CreateClient(servers)
+                .CreateApiClient(servers)
                 .Send(
                     new ApiRequest("PUT", $"/v1/topics/{topic}") { Body = retention.ToRequestBody(parsed) },
                     out var status
@@ -126,17 +126,17 @@ internal static class TopicCommand
         )
         {
             name,
-            retention.MaxMessages,
-            retention.MaxBytes,
-            retention.MaxAge,
-            retention.RequireCheckpoint,
+            retention.MaxMessagesOption,
+            retention.MaxBytesOption,
+            retention.MaxAgeOption,
+            retention.RequireCheckpointOption,
             servers,
             json,
         };
         command.SetAction(parsed =>
         {
             var response = parsed
-                .CreateClient(servers)
+                .CreateApiClient(servers)
                 .Send(
                     new ApiRequest("PATCH", $"/v1/topics/{parsed.GetRequiredValue(name)}")
                     {
@@ -163,14 +163,16 @@ internal static class TopicCommand
         };
         command.SetAction(parsed =>
             PrintTopic(
-                parsed.CreateClient(servers).Send(new ApiRequest("GET", $"/v1/topics/{parsed.GetRequiredValue(name)}")),
+                parsed
+                    .CreateApiClient(servers)
+                    .Send(new ApiRequest("GET", $"/v1/topics/{parsed.GetRequiredValue(name)}")),
                 parsed.GetValue(json)
             )
         );
         return command;
     }
 
-    private static CliCommand CreateMoveConsumerCommand()
+    private static CliCommand CreateSetConsumerOffsetCommand()
     {
         var (name, consumer, offset) = (
             CreateNameArgument(),
@@ -196,7 +198,7 @@ internal static class TopicCommand
             var (consumerName, next) = (parsed.GetRequiredValue(consumer), parsed.GetValue(offset));
             var path = $"/v1/topics/{parsed.GetRequiredValue(name)}/readers/{consumerName}";
             var response = parsed
-                .CreateClient(servers)
+                .CreateApiClient(servers)
                 .Send(
                     next == 0
                         ? new ApiRequest("DELETE", path)
@@ -233,7 +235,7 @@ internal static class TopicCommand
         {
             var skipped = parsed.GetValue(offset);
             var response = parsed
-                .CreateClient(servers)
+                .CreateApiClient(servers)
                 .Send(new ApiRequest("POST", $"/v1/topics/{parsed.GetRequiredValue(name)}/messages/{skipped}/skip"));
             response.PrintAsJsonOrText(parsed.GetValue(json), $"replicas leave out {skipped}");
         });
@@ -284,31 +286,31 @@ internal static class TopicCommand
         {
             Description = description,
             HelpName = "OFFSET",
-            CustomParser = result => CliOptions.ParseNumber(result, "OFFSET", min, long.MaxValue) ?? 0,
+            CustomParser = result => CliOptions.ParseInteger(result, "OFFSET", min, long.MaxValue) ?? 0,
         };
 
     /// <summary>The options that say what lets a topic's oldest messages go.</summary>
     private sealed class RetentionOptions
     {
-        public Option<long?> MaxMessages { get; } =
-            CliOptions.NumberOption(
+        public Option<long?> MaxMessagesOption { get; } =
+            CliOptions.IntegerOption(
                 "--max-messages",
                 "How many messages are kept; 0 for any number.",
                 0,
                 long.MaxValue
             );
 
-        public Option<long?> MaxBytes { get; } =
-            CliOptions.NumberOption(
+        public Option<long?> MaxBytesOption { get; } =
+            CliOptions.IntegerOption(
                 "--max-bytes",
                 "How many bytes of messages are kept; 0 for any number.",
                 0,
                 long.MaxValue
             );
 
-        public Option<long?> MaxAge { get; } = DurationOption.ForMaxAge("How long a message is kept.");
+        public Option<long?> MaxAgeOption { get; } = DurationOption.ForMaxAge("How long a message is kept.");
 
-        public Option<bool?> RequireCheckpoint { get; } =
+        public Option<bool?> RequireCheckpointOption { get; } =
             new("--require-checkpoint")
             {
                 Description = "Whether no message goes before a checkpoint stands for it, as replicas need it.",
@@ -319,10 +321,10 @@ internal static class TopicCommand
         {
             (string Name, object? Value)[] retention =
             [
-                ("maxMessages", parsed.GetValue(MaxMessages)),
-                ("maxBytes", parsed.GetValue(MaxBytes)),
-                ("maxAgeMs", parsed.GetValue(MaxAge)),
-                ("onlyCovered", parsed.GetValue(RequireCheckpoint)),
+                ("maxMessages", parsed.GetValue(MaxMessagesOption)),
+                ("maxBytes", parsed.GetValue(MaxBytesOption)),
+                ("maxAgeMs", parsed.GetValue(MaxAgeOption)),
+                ("onlyCovered", parsed.GetValue(RequireCheckpointOption)),
             ];
             return JsonSerializer.Serialize(
                 retention

@@ -53,7 +53,7 @@ internal static class TopicPublishCommand
         command.SetAction(parsed =>
         {
             var publisher = new Publisher(
-                parsed.CreateClient(servers),
+                parsed.CreateApiClient(servers),
                 parsed.GetRequiredValue(name),
                 parsed.GetValue(contentType) ?? ""
             );
@@ -89,7 +89,7 @@ internal static class TopicPublishCommand
         {
             // What is sent together depends on the moment, so a key that is to mean the same another time can only be
             // that of one line.
-            var batches = new LineBatchReader(input, key is null ? TopicRules.MaxBatchSize : 1);
+            var batches = new LineBatchReader(input, key is null ? TopicRules.MaxMessagesPerPublish : 1);
             var output = StandardOutput.OpenBuffered(); // Each batch is flushed.
             for (long line = 1; batches.ReadBatch(out var lineCount) is var text && lineCount > 0; line += lineCount)
             {

@@ -62,7 +62,7 @@ internal static class TopicReadCommand
                 parsed.GetValue(consumer),
                 parsed.GetValue(json)
             );
-            ReadAndPrintMessages(parsed.CreateClient(servers), options, parsed.GetValue(from));
+            ReadAndPrintMessages(parsed.CreateApiClient(servers), options, parsed.GetValue(from));
         });
         return command;
     }
@@ -72,7 +72,7 @@ internal static class TopicReadCommand
     /// </summary>
     private static void ReadAndPrintMessages(ApiClient client, ReadOptions options, string? from)
     {
-        var topic = GetTopic(client, options.Topic, waitForTopic: options.Follow && from is null or "1");
+        var topic = GetTopic(client, options.TopicName, waitForTopic: options.Follow && from is null or "1");
         var last = topic.GetRequiredInt64("last");
         if (long.TryParse(from, CultureInfo.InvariantCulture, out var offset))
         {
@@ -90,14 +90,16 @@ internal static class TopicReadCommand
             }
 
             var messages = page.GetArrayItems("messages").ToList();
-            messages.ForEach(message => output.WriteLine(options.Json ? message.GetRawText() : FormatMessage(message)));
+            messages.ForEach(message =>
+                output.WriteLine(options.PrintAsJson ? message.GetRawText() : FormatMessage(message))
+            );
             output.Flush();
             request = options.CreateRequest(page.GetDisplayText("cursor"));
             hasRead = true;
             isDone = !options.Follow && (messages.Count == 0 || page.GetRequiredInt64("next") > last);
         }
 
-        if (options.Consumer is not null)
+        if (options.ConsumerName is not null)
         {
             client.Send(request); // It keeps the place; what comes with the answer is for the next call.
         }
@@ -158,17 +160,17 @@ internal static class TopicReadCommand
     private static string FormatMessage(JsonElement message) =>
         $"{message.GetDisplayText("offset")}\t{LineSanitizer.Sanitize(message.GetDisplayText(message.TryGetProperty("data", out _) ? "data" : "base64"))}";
 
-    private sealed record ReadOptions(string Topic, bool Follow, string? Consumer, bool Json)
+    private sealed record ReadOptions(string TopicName, bool Follow, string? ConsumerName, bool PrintAsJson)
     {
         private const string LongPollTimeout = "4s"; // Less than the client gives a server to answer.
 
         public ApiRequest CreateRequest(string? from) =>
             new(
                 "GET",
-                $"/v1/topics/{Topic}/messages?limit=1000"
+                $"/v1/topics/{TopicName}/messages?limit=1000"
                     + (from is null ? "" : $"&from={from}")
                     + (Follow ? $"&wait={LongPollTimeout}" : "")
-                    + (Consumer is null ? "" : $"&consumer={Consumer}")
+                    + (ConsumerName is null ? "" : $"&consumer={ConsumerName}")
             );
     }
 }

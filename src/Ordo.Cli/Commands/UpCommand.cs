@@ -15,13 +15,13 @@ internal static class UpCommand
 
     public static CliCommand Create()
     {
-        var members = CliOptions.NumberOption(
+        var members = CliOptions.IntegerOption(
             "--members",
             "How many members a new cluster gets; 3 when it is not given.",
             1,
             MaxMembers
         );
-        var voters = CliOptions.NumberOption(
+        var voters = CliOptions.IntegerOption(
             "--voters",
             "How many of them vote; the others are learners, which have everything and slow nobody down.",
             1,
@@ -33,7 +33,7 @@ internal static class UpCommand
             HelpName = "DIR",
             DefaultValueFactory = _ => "./ordo-data",
         };
-        var basePort = CliOptions.NumberOption(
+        var basePort = CliOptions.IntegerOption(
             "--base-port",
             "Member i listens from this port + 10·i on; 7400 when it is not given.",
             1,
@@ -89,7 +89,7 @@ internal static class UpCommand
             )
             {
                 throw new CommandException(
-                    $"--etcd is '{servers}'; allowed: {Settings.EtcdServers.AllowedValues}.",
+                    $"--etcd is '{servers}'; allowed: {Settings.EtcdServers.AllowedValuesText}.",
                     CommandException.UsageExitCode
                 );
             }
@@ -129,12 +129,12 @@ internal static class UpCommand
         using var loggers = ServerLogging.CreateLoggerFactory(LogLevel.Warning);
         await using var traces = processes
             ? null
-            : TraceExporter.Start(LoadMemberOptions(folder, folder.Cluster.Members[0]));
+            : TraceExporter.Start(LoadMemberOptions(folder, folder.ClusterFile.Members[0]));
         Func<ClusterFileMember, Task<IRunningMember>> start = processes
             ? member => Task.FromResult<IRunningMember>(MemberProcess.Start(commandLine, member))
             : member => InProcessMember.StartAsync(LoadMemberOptions(folder, member), loggers);
-        var monitor = new StartupMonitor(folder.Cluster.Members, MemberReadiness.WaitAsync, reporter);
-        await new LocalCluster(folder.Cluster.Members, start, commandLine, reporter, monitor, restart).RunAsync(
+        var monitor = new StartupMonitor(folder.ClusterFile.Members, MemberReadiness.WaitUntilReadyAsync, reporter);
+        await new LocalCluster(folder.ClusterFile.Members, start, commandLine, reporter, monitor, restart).RunAsync(
             stop.Token
         );
     }
@@ -144,7 +144,7 @@ internal static class UpCommand
         try
         {
             var options = ServerConfiguration.Read(folder.ConfigPath, [new("member", $"{member.Id}")]).ToOptions();
-            options.Bootstrap |= folder.ShouldBootstrap;
+            options.Bootstrap |= folder.ShouldBootstrapInEtcd;
             return options;
         }
         catch (ConfigurationException failure)

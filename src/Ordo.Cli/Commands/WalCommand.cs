@@ -19,7 +19,7 @@ internal static class WalCommand
             Description = "The directory of one member's data, or one of its log files.",
             HelpName = "PATH",
         };
-        var limit = CliOptions.NumberOption("--limit", "How many records are printed at most.", 1, long.MaxValue);
+        var limit = CliOptions.IntegerOption("--limit", "How many records are printed at most.", 1, long.MaxValue);
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "wal",
@@ -51,7 +51,7 @@ internal static class WalCommand
         WalPrinter writer = json ? new JsonWalPrinter(output) : new TextWalPrinter(output);
         var hasItems = false;
         var records = 0L;
-        var items = LogDump
+        var items = LogInspector
             .Read(new PosixDisk(directory))
             .Where(item => file is null || item.FileName == file || item is LogErrorItem);
         foreach (var item in items)

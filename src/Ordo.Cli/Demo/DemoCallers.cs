@@ -8,7 +8,7 @@ namespace Ordo.Cli.Demo;
 /// <remarks>
 /// All of them end when this is ended, when there is no room for more ids, and as soon as one of them gets none.
 /// </remarks>
-internal sealed class DemoCallers(DemoStatistics state, CancellationTokenSource stopSource)
+internal sealed class DemoCallers(DemoStatistics statistics, CancellationTokenSource stopSource)
 {
     private static readonly TimeSpan RequestInterval = TimeSpan.FromMilliseconds(2);
 
@@ -25,7 +25,7 @@ internal sealed class DemoCallers(DemoStatistics state, CancellationTokenSource 
             while (!stopSource.IsCancellationRequested)
             {
                 var requestedAt = Stopwatch.GetTimestamp();
-                if (!state.RecordId(caller, await next(), requestedAt))
+                if (!statistics.RecordId(caller, await next(), requestedAt))
                 {
                     break;
                 }

@@ -9,8 +9,8 @@ namespace Ordo.Cli.Demo;
 
 internal sealed record DemoPlan(int KillCount, TimeSpan KillInterval);
 
-/// <param name="Violation">What is wrong with the ids; null when each came once and none is missing.</param>
-internal sealed record DemoResult(int IdCount, IReadOnlyList<FailoverResult> Failovers, string? Violation);
+/// <param name="IdViolation">What is wrong with the ids; null when each came once and none is missing.</param>
+internal sealed record DemoResult(int IdCount, IReadOnlyList<FailoverResult> Failovers, string? IdViolation);
 
 /// <summary>
 /// A cluster whose leader is killed again and again while callers take ids through the client library, as programs do.
@@ -37,7 +37,7 @@ internal sealed class DemoRun(
     /// </summary>
     private static readonly TimeSpan FailoverTimeout = TimeSpan.FromSeconds(60);
 
-    private readonly DemoStatistics _state = new(new SampleRecorder(MaxIds, CallerCount), CallerCount);
+    private readonly DemoStatistics _statistics = new(new SampleRecorder(MaxIds, CallerCount), CallerCount);
     private readonly List<FailoverResult> _failovers = [];
     private volatile ClusterInfo? _clusterInfo;
     private volatile ClusterFileMember? _killedMember;
@@ -74,7 +74,7 @@ internal sealed class DemoRun(
             .ToList();
         using var scenario = CancellationTokenSource.CreateLinkedTokenSource(stop, stopSource.Token);
         var monitorTask = MonitorAndRenderClusterAsync(observer);
-        var callersTask = new DemoCallers(_state, stopSource).RunAsync(
+        var callersTask = new DemoCallers(_statistics, stopSource).RunAsync(
             Enumerable.Range(0, CallerCount).Select(caller => CreateCaller(clients[caller % MemberCount]))
         );
         try
@@ -93,12 +93,12 @@ internal sealed class DemoRun(
 
         await Task.WhenAll(monitorTask, callersTask);
         await Task.WhenAll(clients.Select(client => client.DisposeAsync().AsTask()));
-        if (_state.IsRecorderFull)
+        if (_statistics.IsRecorderFull)
         {
-            ReportEvent($"it ends here: no more than {MaxIds} ids are kept");
+            WriteEventToView($"it ends here: no more than {MaxIds} ids are kept");
         }
 
-        return new DemoResult(_state.IdCount, _failovers, _state.FindMissingOrDuplicateId());
+        return new DemoResult(_statistics.IdCount, _failovers, _statistics.FindMissingOrDuplicateId());
     }
 
     private static Func<Task<long>> CreateCaller(OrdoClient client)
@@ -109,7 +109,7 @@ internal sealed class DemoRun(
 
     private async Task RunScenarioAsync(CancellationToken stop)
     {
-        ReportEvent($"{MemberCount} members run, and {CallerCount} callers take ids");
+        WriteEventToView($"{MemberCount} members run, and {CallerCount} callers take ids");
         for (var kill = 0; kill < plan.KillCount; kill++)
         {
             await Task.Delay(plan.KillInterval, stop);
@@ -124,16 +124,16 @@ internal sealed class DemoRun(
         // On a slow machine the callers may still be connecting. A kill before that would not measure a failover.
         await WaitUntilAllCallersAreServedAsync(since: Stopwatch.GetTimestamp(), stop);
         var victim = await WaitForLeaderAsync(excludedId: 0, stop);
-        _state.ResetWaitTimes();
+        _statistics.ResetWaitTimes();
         _killedMember = victim;
         await cluster.KillMemberAsync(victim);
         var killedAt = Stopwatch.GetTimestamp();
-        ReportEvent($"member {victim.Id}, the leader, was killed (SIGKILL)");
+        WriteEventToView($"member {victim.Id}, the leader, was killed (SIGKILL)");
         var leader = await WaitForLeaderAsync(excludedId: victim.Id, stop);
         await WaitUntilAllCallersAreServedAsync(since: killedAt, stop);
 
-        var (failoverTime, longestWait) = (_state.GetLongestStall(), _state.GetLongestWait());
-        ReportEvent(
+        var (failoverTime, longestWait) = (_statistics.GetLongestStall(), _statistics.GetLongestCallerWait());
+        WriteEventToView(
             $"next id after {failoverTime.TotalMilliseconds:F0} ms; longest wait of a caller {longestWait.TotalMilliseconds:F0} ms; member {leader.Id} leads"
         );
         await Task.Delay(RestartDelay, stop);
@@ -142,14 +142,16 @@ internal sealed class DemoRun(
         var startedAt = Stopwatch.GetTimestamp();
         await cluster.WaitUntilMemberReadyAsync(victim, stop);
         var recoveryTime = Stopwatch.GetElapsedTime(startedAt);
-        ReportEvent($"member {victim.Id} was started again and is ready after {recoveryTime.TotalMilliseconds:F0} ms");
+        WriteEventToView(
+            $"member {victim.Id} was started again and is ready after {recoveryTime.TotalMilliseconds:F0} ms"
+        );
         _failovers.Add(new FailoverResult(victim.Id, failoverTime, longestWait, leader.Id, recoveryTime));
     }
 
     /// <summary>Waits until every caller has received an ID. A caller that times out cancels the wait.</summary>
     private async Task WaitUntilAllCallersAreServedAsync(long since, CancellationToken stop)
     {
-        while (!_state.AllCallersWereServedSince(since))
+        while (!_statistics.AllCallersWereServedSince(since))
         {
             await Task.Delay(PollInterval, stop);
         }
@@ -184,13 +186,13 @@ internal sealed class DemoRun(
                 if (Stopwatch.GetElapsedTime(sampledAt).TotalSeconds is var seconds and >= 0.5)
                 {
                     (rate, ids, sampledAt) = (
-                        (_state.IdCount - ids) / seconds,
-                        _state.IdCount,
+                        (_statistics.IdCount - ids) / seconds,
+                        _statistics.IdCount,
                         Stopwatch.GetTimestamp()
                     );
                 }
 
-                view.Render(_state, rate, [.. cluster.Members.Select(ToDemoMember)]);
+                view.Render(_statistics, rate, [.. cluster.Members.Select(ToDemoMember)]);
                 await Task.Delay(_killedMember is null ? RenderInterval : PollInterval, CancellationToken.None);
             }
         }
@@ -218,5 +220,5 @@ internal sealed class DemoRun(
         return new DemoMember(member.Id, role, cluster.GetProcessId(member));
     }
 
-    private void ReportEvent(string message) => view.WriteEvent(_state.Elapsed, message);
+    private void WriteEventToView(string message) => view.WriteEvent(_statistics.Elapsed, message);
 }

@@ -7,7 +7,7 @@ namespace Ordo.Cli.Demo;
 internal sealed record FailoverResult(
     int KilledMemberId,
     TimeSpan FailoverTime,
-    TimeSpan LongestWait,
+    TimeSpan LongestCallerWait,
     int NewLeaderId,
     TimeSpan MemberRestartTime
 );
@@ -19,14 +19,14 @@ internal sealed class DemoStatistics(SampleRecorder recorder, int callers)
 {
     private readonly long _startedAt = Stopwatch.GetTimestamp();
     private readonly Lock _lock = new();
-    private readonly long[] _lastRequestedAt = new long[callers];
-    private long _lastIdAt = Stopwatch.GetTimestamp();
+    private readonly long[] _lastRequestedAtByCaller = new long[callers];
+    private long _lastIdReceivedAt = Stopwatch.GetTimestamp();
     private TimeSpan _longestStall;
-    private TimeSpan _longestWait;
+    private TimeSpan _longestCallerWait;
     private long _highestId;
 
     public TimeSpan Elapsed => Stopwatch.GetElapsedTime(_startedAt);
-    public TimeSpan TimeSinceLastId => Stopwatch.GetElapsedTime(Volatile.Read(ref _lastIdAt));
+    public TimeSpan TimeSinceLastId => Stopwatch.GetElapsedTime(Volatile.Read(ref _lastIdReceivedAt));
     public int IdCount => recorder.Count;
     public long HighestId => Volatile.Read(ref _highestId);
     public bool IsRecorderFull => recorder.IsFull;
@@ -40,11 +40,14 @@ internal sealed class DemoStatistics(SampleRecorder recorder, int callers)
         lock (_lock)
         {
             var now = Stopwatch.GetTimestamp();
-            var (stall, wait) = (Stopwatch.GetElapsedTime(_lastIdAt, now), Stopwatch.GetElapsedTime(requestedAt, now));
+            var (stall, wait) = (
+                Stopwatch.GetElapsedTime(_lastIdReceivedAt, now),
+                Stopwatch.GetElapsedTime(requestedAt, now)
+            );
             _longestStall = stall > _longestStall ? stall : _longestStall;
-            _longestWait = wait > _longestWait ? wait : _longestWait;
-            _lastIdAt = now;
-            _lastRequestedAt[caller] = requestedAt;
+            _longestCallerWait = wait > _longestCallerWait ? wait : _longestCallerWait;
+            _lastIdReceivedAt = now;
+            _lastRequestedAtByCaller[caller] = requestedAt;
             _highestId = Math.Max(_highestId, id);
             return recorder.Add(id, wait);
         }
@@ -57,7 +60,7 @@ internal sealed class DemoStatistics(SampleRecorder recorder, int callers)
     {
         lock (_lock)
         {
-            return Array.TrueForAll(_lastRequestedAt, requestedAt => requestedAt > timestamp);
+            return Array.TrueForAll(_lastRequestedAtByCaller, requestedAt => requestedAt > timestamp);
         }
     }
 
@@ -65,7 +68,7 @@ internal sealed class DemoStatistics(SampleRecorder recorder, int callers)
     {
         lock (_lock)
         {
-            (_longestStall, _longestWait) = (TimeSpan.Zero, TimeSpan.Zero);
+            (_longestStall, _longestCallerWait) = (TimeSpan.Zero, TimeSpan.Zero);
         }
     }
 
@@ -74,7 +77,7 @@ internal sealed class DemoStatistics(SampleRecorder recorder, int callers)
     {
         lock (_lock)
         {
-            var current = Stopwatch.GetElapsedTime(_lastIdAt);
+            var current = Stopwatch.GetElapsedTime(_lastIdReceivedAt);
             return current > _longestStall ? current : _longestStall;
         }
     }
@@ -82,11 +85,11 @@ internal sealed class DemoStatistics(SampleRecorder recorder, int callers)
     /// <summary>
     /// The longest time that a caller waited for an id, of those that came since <see cref="ResetWaitTimes"/>.
     /// </summary>
-    public TimeSpan GetLongestWait()
+    public TimeSpan GetLongestCallerWait()
     {
         lock (_lock)
         {
-            return _longestWait;
+            return _longestCallerWait;
         }
     }
 }

@@ -6,7 +6,7 @@ internal interface IDemoView : IAsyncDisposable
     void WriteEvent(TimeSpan elapsed, string message);
 
     /// <summary>Shows how things stand; called some times a second.</summary>
-    void Render(DemoStatistics state, double rate, IReadOnlyList<DemoMember> members);
+    void Render(DemoStatistics statistics, double rate, IReadOnlyList<DemoMember> members);
 }
 
 /// <summary>One line for each thing that happened, for output that is no terminal; null is nowhere.</summary>
@@ -14,7 +14,7 @@ internal sealed class PlainDemoView(TextWriter? output) : IDemoView
 {
     public void WriteEvent(TimeSpan elapsed, string message) => output?.WriteLine(FormatEvent(elapsed, message));
 
-    public void Render(DemoStatistics state, double rate, IReadOnlyList<DemoMember> members)
+    public void Render(DemoStatistics statistics, double rate, IReadOnlyList<DemoMember> members)
     {
         // What is seen in between is for terminals.
     }

@@ -13,7 +13,7 @@ internal sealed class LiveDemoView : IDemoView
 
     private readonly Lock _lock = new();
     private readonly Queue<string> _eventLines = new();
-    private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _closeSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _displayTask;
     private IRenderable _frame = new Text("starting three members");
     private LiveDisplayContext? _displayContext;
@@ -24,7 +24,7 @@ internal sealed class LiveDemoView : IDemoView
             .StartAsync(context =>
             {
                 _displayContext = context;
-                return _completion.Task;
+                return _closeSignal.Task;
             });
 
     public void WriteEvent(TimeSpan elapsed, string message)
@@ -39,23 +39,23 @@ internal sealed class LiveDemoView : IDemoView
         }
     }
 
-    public void Render(DemoStatistics state, double rate, IReadOnlyList<DemoMember> members)
+    public void Render(DemoStatistics statistics, double rate, IReadOnlyList<DemoMember> members)
     {
         lock (_lock)
         {
-            _frame = BuildFrame(state, rate, members, _eventLines);
+            _frame = BuildFrame(statistics, rate, members, _eventLines);
             _displayContext?.UpdateTarget(_frame);
         }
     }
 
     public async ValueTask DisposeAsync()
     {
-        _completion.TrySetResult();
+        _closeSignal.TrySetResult();
         await _displayTask;
     }
 
     public static IRenderable BuildFrame(
-        DemoStatistics state,
+        DemoStatistics statistics,
         double rate,
         IReadOnlyList<DemoMember> members,
         IEnumerable<string> eventLines
@@ -72,8 +72,8 @@ internal sealed class LiveDemoView : IDemoView
         }
 
         var ids =
-            $"ids: [bold]{state.IdCount}[/]   {rate:F0}/s   highest: [bold]{state.HighestId}[/]   "
-            + $"since the last: {state.TimeSinceLastId.TotalMilliseconds:F0} ms";
+            $"ids: [bold]{statistics.IdCount}[/]   {rate:F0}/s   highest: [bold]{statistics.HighestId}[/]   "
+            + $"since the last: {statistics.TimeSinceLastId.TotalMilliseconds:F0} ms";
         return new Rows([
             table,
             new Markup(ids),

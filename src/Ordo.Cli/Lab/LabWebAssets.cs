@@ -10,7 +10,7 @@ namespace Ordo.Cli.Lab;
 internal sealed class LabWebAssets : IDisposable
 {
     private const string ProjectPath = "tools/Ordo.Lab";
-    private const string BuildScript = "tools/Ordo.Lab/build";
+    private const string BuildScriptPath = "tools/Ordo.Lab/build";
     private const string InjectedBugsPath = "tools/Ordo.Simulator/InjectedBugs";
 
     /// <summary>What the page is made of, besides what says how to build.</summary>
@@ -141,7 +141,7 @@ internal sealed class LabWebAssets : IDisposable
 
     private static async Task RunBuildAsync(string root, string[] arguments, CancellationToken stop)
     {
-        var startInfo = new ProcessStartInfo(Path.Combine(root, BuildScript), arguments)
+        var startInfo = new ProcessStartInfo(Path.Combine(root, BuildScriptPath), arguments)
         {
             RedirectStandardOutput = true,
             RedirectStandardInput = true,
@@ -190,6 +190,6 @@ internal sealed class LabWebAssets : IDisposable
                 Directory.EnumerateFileSystemEntries(folder, "*", SearchOption.AllDirectories).Append(folder)
             )
             .Concat(Directory.EnumerateFiles(root, "Directory.*"))
-            .Append(Path.Combine(root, BuildScript))
+            .Append(Path.Combine(root, BuildScriptPath))
             .Max(File.GetLastWriteTimeUtc);
 }

@@ -15,19 +15,24 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
     /// <summary>The <c>ordo.json</c>.</summary>
     public string ConfigPath => configPath;
 
-    public ClusterFile Cluster => cluster;
+    public ClusterFile ClusterFile => cluster;
 
     /// <summary>
     /// Whether its members may begin a cluster in etcd: not beside one that has a state, as after a restore.
     /// </summary>
-    public bool ShouldBootstrap { get; } =
+    public bool ShouldBootstrapInEtcd { get; } =
         ReadEtcdServers(configPath) is not null
         && !cluster
             .Members.Select(member => ClusterFile.GetDataDirectory(configPath, member))
             .Any(directory => Directory.Exists(directory) && Directory.EnumerateFiles(directory, "*.snap").Any());
 
     public MemberCommandLine CreateMemberCommandLine() =>
-        new(configPath, cluster.Members.Count, usesEtcd: ReadEtcdServers(configPath) is not null, ShouldBootstrap);
+        new(
+            configPath,
+            cluster.Members.Count,
+            usesEtcd: ReadEtcdServers(configPath) is not null,
+            ShouldBootstrapInEtcd
+        );
 
     /// <summary>
     /// Opens the directory of a cluster; where there is none, a new one is formed, once (PROMISES 9).
@@ -150,7 +155,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             }
 
             using var opened = MemberDirectory.Open(directory, new MemberId(member.Id));
-            return !opened.Identity.HasStarted;
+            return !opened.Identity.HasEverStarted;
         });
 
     private static void DeleteClusterFiles(string path, ClusterFile cluster)

@@ -62,7 +62,7 @@ internal sealed class MemberProcess : IRunningMember
         await Task.Delay(SignalPropagationDelay, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private async Task<string?> WaitForExitAsync() =>
-        await _process.Exited switch
+        await _process.ExitTask switch
         {
             { ExitCode: 0 } => null,
             { Signal: not null } exit => $"{exit}",

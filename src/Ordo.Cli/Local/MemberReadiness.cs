@@ -10,7 +10,7 @@ internal static class MemberReadiness
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
-    public static async Task WaitAsync(ClusterFileMember member, CancellationToken stop)
+    public static async Task WaitUntilReadyAsync(ClusterFileMember member, CancellationToken stop)
     {
         var server = new ApiServer(member.Address, member.ApiPort);
         while (

@@ -17,7 +17,7 @@ internal sealed class TemporaryCluster(LocalClusterDirectory folder) : IAsyncDis
     private readonly MemberCommandLine _commandLine = folder.CreateMemberCommandLine();
     private readonly ConcurrentDictionary<int, MemberProcess> _processes = [];
 
-    public IReadOnlyList<ClusterFileMember> Members => folder.Cluster.Members;
+    public IReadOnlyList<ClusterFileMember> Members => folder.ClusterFile.Members;
 
     /// <summary>
     /// Starts all members over an empty or missing directory, on free ports, and waits until each is ready.
@@ -92,7 +92,7 @@ internal sealed class TemporaryCluster(LocalClusterDirectory folder) : IAsyncDis
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
         timeout.CancelAfter(ReadyTimeout);
         var exited = _processes[member.Id].Completion;
-        var ready = MemberReadiness.WaitAsync(member, timeout.Token);
+        var ready = MemberReadiness.WaitUntilReadyAsync(member, timeout.Token);
         if (await Task.WhenAny(ready, exited) == exited)
         {
             var reason = await exited ?? MemberProcess.StopRequestedReason;

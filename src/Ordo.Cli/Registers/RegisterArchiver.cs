@@ -19,7 +19,7 @@ internal sealed class RegisterArchiver(ApiClient client, IReadOnlyList<ApiServer
         EnsureValidDestination(file);
         for (var attemptsLeft = MaxAttempts; attemptsLeft > 0; attemptsLeft--)
         {
-            var (position, lineCount) = await WriteFileAsync(period, file, stop);
+            var (position, lineCount) = await WriteArchiveFileAsync(period, file, stop);
             try
             {
                 var body = JsonText.Serialize(
@@ -69,7 +69,7 @@ internal sealed class RegisterArchiver(ApiClient client, IReadOnlyList<ApiServer
     /// <summary>
     /// The file gets its name when it is whole and on the disk; whoever has taken the name meanwhile keeps it.
     /// </summary>
-    private async Task<(string Position, long LineCount)> WriteFileAsync(
+    private async Task<(string Position, long LineCount)> WriteArchiveFileAsync(
         string? period,
         string file,
         CancellationToken stop

@@ -117,8 +117,8 @@ internal readonly record struct RegisterCsvRow(string[] Fields)
 {
     public string Number => CsvFormulaEscaper.Unescape(Fields[0]);
     public string Period => Fields[1];
-    public string Date => Fields[3];
-    public string Time => Fields[4];
+    public string DocumentDate => Fields[3];
+    public string IssuedAt => Fields[4];
     public string IdempotencyKey => CsvFormulaEscaper.Unescape(Fields[5]);
     public bool IsVoid => Fields[6].Length > 0 || VoidReason.Length > 0;
     public string VoidReason => CsvFormulaEscaper.Unescape(Fields[7]);

@@ -15,12 +15,12 @@ internal sealed class RegisterReconciliation
 {
     private static readonly string[] Separators = [",", ";", "\t"];
 
-    private readonly Dictionary<string, int> _issuedNumbers = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, int> _unmatchedDocumentCountsByNumber = new(StringComparer.Ordinal);
     private readonly List<RegisterDiscrepancy> _differences = [];
 
     public IReadOnlyList<RegisterDiscrepancy> Differences => _differences;
 
-    public int NumberCount { get; private set; }
+    public int RegisterRowCount { get; private set; }
 
     public int VoidCount { get; private set; }
 
@@ -32,7 +32,7 @@ internal sealed class RegisterReconciliation
     /// <summary>Reads the first column of the user's table; a head line has no digit.</summary>
     /// <remarks>The table may be derived from an export of the register, so its escaping is undone.</remarks>
     /// <exception cref="CommandException">It cannot be read.</exception>
-    public void LoadIssuedNumbers(string file)
+    public void LoadDocumentNumbers(string file)
     {
         try
         {
@@ -44,7 +44,8 @@ internal sealed class RegisterReconciliation
                     .Where(number => number.Any(char.IsAsciiDigit))
             )
             {
-                _issuedNumbers[number] = _issuedNumbers.GetValueOrDefault(number) + 1;
+                _unmatchedDocumentCountsByNumber[number] =
+                    _unmatchedDocumentCountsByNumber.GetValueOrDefault(number) + 1;
             }
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or InvalidDataException)
@@ -55,19 +56,21 @@ internal sealed class RegisterReconciliation
 
     public void CompareRow(RegisterCsvRow line)
     {
-        NumberCount++;
+        RegisterRowCount++;
         VoidCount += line.IsVoid ? 1 : 0;
-        var occurrences = _issuedNumbers.Remove(line.Number, out var count) ? count : 0;
+        var occurrences = _unmatchedDocumentCountsByNumber.Remove(line.Number, out var count) ? count : 0;
         var description = (line.IsVoid, occurrences) switch
         {
             (true, 0) or (false, 1) => null,
             (true, _) => $"void ({line.VoidReason}), and yet issued",
-            (false, 0) => line.Date.Length == 0 ? "not issued; given between a backup and its restore" : "not issued",
+            (false, 0) => line.DocumentDate.Length == 0
+                ? "not issued; given between a backup and its restore"
+                : "not issued",
             _ => $"issued {occurrences} times",
         };
         if (description is not null)
         {
-            _differences.Add(new RegisterDiscrepancy(line.Number, line.Date, line.IdempotencyKey, description));
+            _differences.Add(new RegisterDiscrepancy(line.Number, line.DocumentDate, line.IdempotencyKey, description));
         }
     }
 
@@ -93,7 +96,7 @@ internal sealed class RegisterReconciliation
                 period =>
                     (Start: period.GetRequiredInt64("start"), FirstRetainedId: period.GetRequiredInt64("keptFrom"))
             );
-        foreach (var number in _issuedNumbers.Keys.Order(StringComparer.Ordinal))
+        foreach (var number in _unmatchedDocumentCountsByNumber.Keys.Order(StringComparer.Ordinal))
         {
             var (period, id) = formats
                 .Select(format =>

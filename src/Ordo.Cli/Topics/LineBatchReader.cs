@@ -11,8 +11,8 @@ internal sealed class LineBatchReader(Stream input, int maxLines)
     private const int MaxBatchBytes = 256 * 1024; // Of several lines: what is sent at once is ordered as one command.
 
     private readonly byte[] _buffer = new byte[TopicRules.MaxMessageBytes + 2]; // The longest message and the end of its line.
-    private int _start;
-    private int _end;
+    private int _bufferStart;
+    private int _bufferEnd;
 
     /// <summary>
     /// The next lines with their ends, which the last one may lack; none when it is over. They hold until the next
@@ -24,15 +24,15 @@ internal sealed class LineBatchReader(Stream input, int maxLines)
         {
             var length = GetCompleteLinesLength(out lineCount);
             var isEndOfStream = length == 0 && !FillBuffer();
-            if (isEndOfStream && _start < _end)
+            if (isEndOfStream && _bufferStart < _bufferEnd)
             {
-                (length, lineCount) = (_end - _start, 1);
+                (length, lineCount) = (_bufferEnd - _bufferStart, 1);
             }
 
             if (length > 0 || isEndOfStream)
             {
-                _start += length;
-                return _buffer.AsMemory(_start - length, length);
+                _bufferStart += length;
+                return _buffer.AsMemory(_bufferStart - length, length);
             }
         }
     }
@@ -40,7 +40,7 @@ internal sealed class LineBatchReader(Stream input, int maxLines)
     /// <summary>The length of the whole lines that are there, up to the limits; one line may be longer.</summary>
     private int GetCompleteLinesLength(out int lineCount)
     {
-        var buffered = _buffer.AsSpan(_start, _end - _start);
+        var buffered = _buffer.AsSpan(_bufferStart, _bufferEnd - _bufferStart);
         var length = 0;
         for (lineCount = 0; lineCount < maxLines; lineCount++)
         {
@@ -59,17 +59,17 @@ internal sealed class LineBatchReader(Stream input, int maxLines)
     /// <summary>Waits for more; false at the end.</summary>
     private bool FillBuffer()
     {
-        _buffer.AsSpan(_start, _end - _start).CopyTo(_buffer);
-        (_start, _end) = (0, _end - _start);
-        if (_end == _buffer.Length)
+        _buffer.AsSpan(_bufferStart, _bufferEnd - _bufferStart).CopyTo(_buffer);
+        (_bufferStart, _bufferEnd) = (0, _bufferEnd - _bufferStart);
+        if (_bufferEnd == _buffer.Length)
         {
             throw new CommandException(
                 $"A line is longer than {TopicRules.MaxMessageBytes} bytes, the most that a message may have. The lines before it are published."
             );
         }
 
-        var read = input.Read(_buffer.AsSpan(_end));
-        _end += read;
+        var read = input.Read(_buffer.AsSpan(_bufferEnd));
+        _bufferEnd += read;
         return read > 0;
     }
 }

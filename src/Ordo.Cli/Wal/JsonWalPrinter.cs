@@ -20,13 +20,13 @@ internal sealed class JsonWalPrinter(TextWriter output) : WalPrinter
         {
             json.WriteNumber("number", record.RecordNumber);
             json.WriteNumber("lastFlushedRecord", record.LastFlushedRecordNumber);
-            json.WriteNumber("term", content.Batch.Term.Value);
-            json.WriteNumber("vote", content.Batch.VotedFor.Value);
+            json.WriteNumber("term", content.PersistBatch.Term.Value);
+            json.WriteNumber("vote", content.PersistBatch.VotedFor.Value);
             json.WriteNumber("incarnation", content.Incarnation);
-            json.WriteNumber("prevLogIndex", content.Batch.PrevLogIndex.Value);
-            json.WriteNumber("prevLogTerm", content.Batch.PrevLogTerm.Value);
+            json.WriteNumber("prevLogIndex", content.PersistBatch.PrevLogIndex.Value);
+            json.WriteNumber("prevLogTerm", content.PersistBatch.PrevLogTerm.Value);
             json.WriteStartArray("entries");
-            foreach (var entry in content.Batch.Entries.Span)
+            foreach (var entry in content.PersistBatch.Entries.Span)
             {
                 WriteEntry(json, entry);
             }
@@ -46,10 +46,10 @@ internal sealed class JsonWalPrinter(TextWriter output) : WalPrinter
             json.WriteNumber("bytes", record.Payload.Length);
         });
 
-    protected override void WriteEnd(LogEndItem end) => WriteItem("end", end, json =>
+    protected override void WriteLogEnd(LogEndItem end) => WriteItem("end", end, json =>
         {
             json.WriteNumber("nextRecord", end.NextRecordNumber);
-            json.WriteNumber("tornBytes", end.TornBytes);
+            json.WriteNumber("tornBytes", end.TornTailBytes);
             json.WriteBoolean("hasTornRecord", end.HasPartialRecord);
         });
 
@@ -62,25 +62,25 @@ internal sealed class JsonWalPrinter(TextWriter output) : WalPrinter
         json.WriteStartObject();
         json.WriteNumber("index", entry.Index.Value);
         json.WriteNumber("term", entry.Term.Value);
-        json.WriteString("kind", GetKindName(entry, envelope));
+        json.WriteString("kind", GetEntryKindName(entry, envelope));
         if (envelope is not null)
         {
-            foreach (var (name, value) in GetFields(envelope))
+            foreach (var (name, value) in GetCommandFields(envelope))
             {
                 WriteField(json, name, value);
             }
 
             json.WriteString("origin", envelope.Origin.ToString());
-            if (FormatTime(envelope) is { } time)
+            if (FormatCommandTime(envelope) is { } time)
             {
                 json.WriteString("time", time);
             }
 
-            if (envelope.Session is { } session)
+            if (envelope.SessionRequestId is { } session)
             {
                 json.WriteNumber("session", session.SessionId);
                 json.WriteNumber("request", session.RequestNumber);
-                json.WriteNumber("lowestPendingRequest", session.LowestPendingNumber);
+                json.WriteNumber("lowestPendingRequest", session.LowestPendingRequestNumber);
             }
         }
 

@@ -16,13 +16,13 @@ internal sealed class TextWalPrinter(TextWriter output) : WalPrinter
 
     protected override void WriteRecord(ScannedRecord record, LogRecord content)
     {
-        var entries = content.Batch.Entries.Length == 1 ? "entry" : "entries";
+        var entries = content.PersistBatch.Entries.Length == 1 ? "entry" : "entries";
         output.WriteLine(
-            $"  record {record.RecordNumber} at {record.Offset}: term {content.Batch.Term}, vote {FormatMemberId(content.Batch.VotedFor)}, incarnation {content.Incarnation}, "
-                + $"{content.Batch.Entries.Length} {entries} after {content.Batch.PrevLogIndex} (term {content.Batch.PrevLogTerm}), "
+            $"  record {record.RecordNumber} at {record.Offset}: term {content.PersistBatch.Term}, vote {FormatMemberId(content.PersistBatch.VotedFor)}, incarnation {content.Incarnation}, "
+                + $"{content.PersistBatch.Entries.Length} {entries} after {content.PersistBatch.PrevLogIndex} (term {content.PersistBatch.PrevLogTerm}), "
                 + $"flushed before: record {record.LastFlushedRecordNumber}"
         );
-        foreach (var entry in content.Batch.Entries.Span)
+        foreach (var entry in content.PersistBatch.Entries.Span)
         {
             output.WriteLine($"    entry {entry.Index} term {entry.Term}: {FormatEntry(entry)}");
         }
@@ -38,13 +38,14 @@ internal sealed class TextWalPrinter(TextWriter output) : WalPrinter
             $"  record {record.RecordNumber} at {record.Offset}: {record.Payload.Length} bytes that make no sense to this version"
         );
 
-    protected override void WriteEnd(LogEndItem end)
+    protected override void WriteLogEnd(LogEndItem end)
     {
         var tail = end switch
         {
             { HasPartialRecord: true } =>
-                $"; a torn record of {end.TornBytes} bytes follows, which the next start cuts",
-            { TornBytes: > 0 } => $"; {end.TornBytes} bytes of an earlier use follow, which the next start clears",
+                $"; a torn record of {end.TornTailBytes} bytes follows, which the next start cuts",
+            { TornTailBytes: > 0 } =>
+                $"; {end.TornTailBytes} bytes of an earlier use follow, which the next start clears",
             _ => "",
         };
         output.WriteLine($"end in {end.FileName} at {end.Offset}: record {end.NextRecordNumber} comes next{tail}");
@@ -56,26 +57,26 @@ internal sealed class TextWalPrinter(TextWriter output) : WalPrinter
     private static string FormatEntry(RaftEntry entry)
     {
         var envelope = DecodeCommand(entry);
-        var line = new StringBuilder(GetKindName(entry, envelope));
+        var line = new StringBuilder(GetEntryKindName(entry, envelope));
         if (envelope is null)
         {
             return entry.Command.IsEmpty ? line.ToString() : $"{line} ({entry.Command.Length} bytes)";
         }
 
-        foreach (var (name, value) in GetFields(envelope))
+        foreach (var (name, value) in GetCommandFields(envelope))
         {
             line.Append(' ').Append(name).Append('=').Append(value is bool flag ? (flag ? "true" : "false") : value);
         }
 
         line.Append(" origin=").Append(envelope.Origin);
-        if (FormatTime(envelope) is { } time)
+        if (FormatCommandTime(envelope) is { } time)
         {
             line.Append(" time=").Append(time);
         }
 
-        if (envelope.Session is { } session)
+        if (envelope.SessionRequestId is { } session)
         {
-            line.Append($" session={session.SessionId}/{session.RequestNumber}/{session.LowestPendingNumber}");
+            line.Append($" session={session.SessionId}/{session.RequestNumber}/{session.LowestPendingRequestNumber}");
         }
 
         return line.ToString();

@@ -29,7 +29,7 @@ internal abstract partial class WalPrinter
                 WriteUnknownRecord(record);
                 break;
             case LogEndItem end:
-                WriteEnd(end);
+                WriteLogEnd(end);
                 break;
             case LogErrorItem problem:
                 WriteCorruption(problem);
@@ -47,7 +47,7 @@ internal abstract partial class WalPrinter
     /// <summary>A whole record that makes no sense to this version.</summary>
     protected abstract void WriteUnknownRecord(ScannedRecord record);
 
-    protected abstract void WriteEnd(LogEndItem end);
+    protected abstract void WriteLogEnd(LogEndItem end);
 
     /// <summary>The log is damaged from here on.</summary>
     protected abstract void WriteCorruption(LogErrorItem problem);
@@ -59,7 +59,7 @@ internal abstract partial class WalPrinter
         entry.Kind == EntryKind.Command && CommandCodec.TryRead(entry.Command.Span, out var envelope) ? envelope : null;
 
     /// <summary>The kind of a command as a word, from its type: <c>create-sequence</c>.</summary>
-    protected static string GetKindName(RaftEntry entry, CommandEnvelope? envelope) =>
+    protected static string GetEntryKindName(RaftEntry entry, CommandEnvelope? envelope) =>
         envelope is null
             ? entry.Kind == EntryKind.NoOp
                 ? "no-op"
@@ -69,7 +69,7 @@ internal abstract partial class WalPrinter
                 .TrimStart('-')
                 .ToLowerInvariant();
 
-    protected static IEnumerable<(string Name, object Value)> GetFields(CommandEnvelope envelope)
+    protected static IEnumerable<(string Name, object Value)> GetCommandFields(CommandEnvelope envelope)
     {
         switch (envelope.Command)
         {
@@ -91,7 +91,7 @@ internal abstract partial class WalPrinter
                 yield return ("name", create.Name);
                 yield return ("start", create.Start);
                 yield return ("step", create.Step);
-                if (create.KeyRetentionMs is { } retention)
+                if (create.IdempotencyKeyRetentionMs is { } retention)
                 {
                     yield return ("keyRetentionMs", retention);
                 }
@@ -102,13 +102,13 @@ internal abstract partial class WalPrinter
                 break;
             case SetKeyRetentionCommand set:
                 yield return ("name", set.Name);
-                yield return ("keyRetentionMs", set.KeyRetentionMs);
+                yield return ("keyRetentionMs", set.IdempotencyKeyRetentionMs);
                 break;
             case CloseSessionCommand close:
                 yield return ("id", (long)close.SessionId);
                 break;
             case TopicCommand topic:
-                yield return ("name", topic.Topic);
+                yield return ("name", topic.TopicName);
                 if (topic.PayloadBytes > 0)
                 {
                     yield return ("bytes", topic.PayloadBytes);
@@ -128,10 +128,10 @@ internal abstract partial class WalPrinter
     /// <summary>
     /// The cluster's age that goes with a command, as a date in UTC; null when it says nothing of it (PROMISES 4).
     /// </summary>
-    protected static string? FormatTime(CommandEnvelope envelope) =>
-        envelope.TimeMs == 0
+    protected static string? FormatCommandTime(CommandEnvelope envelope) =>
+        envelope.ClusterTimeMs == 0
             ? null
-            : $"{DateTimeOffset.FromUnixTimeMilliseconds(envelope.TimeMs).UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'}";
+            : $"{DateTimeOffset.FromUnixTimeMilliseconds(envelope.ClusterTimeMs).UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'}";
 
     [GeneratedRegex("[A-Z]")]
     private static partial Regex UppercaseLetterRegex();

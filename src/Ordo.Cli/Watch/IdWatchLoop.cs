@@ -5,7 +5,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Cli.Watch;
 
-internal sealed record WatchOptions(string Sequence, int Count, TimeSpan Interval, bool Json);
+internal sealed record WatchOptions(string SequenceName, int IdsPerRequest, TimeSpan Interval, bool PrintAsJson);
 
 /// <summary>
 /// Asks for ids on and on and prints them as they come; in a terminal a line below them tells how it goes.
@@ -116,13 +116,13 @@ internal sealed class IdWatchLoop(
         var latency = clock.GetElapsedTime(_requestedAt);
         statistics.RecordResponse(ids, latency);
         status.Clear();
-        var issued = new IssuedIds(options.Sequence, ids, IdempotencyKey: null);
+        var issued = new IssuedIds(options.SequenceName, ids, IdempotencyKey: null);
         output.WriteLine(
-            options.Json
+            options.PrintAsJson
                 ? issued.ToJson(json =>
                 {
                     json.WriteNumber("latencyMs", Math.Round(latency.TotalMilliseconds, 3));
-                    json.WriteString("member", connections.CurrentMember);
+                    json.WriteString("member", connections.CurrentMemberAddress);
                 })
                 : issued.ToText()
         );
@@ -136,7 +136,7 @@ internal sealed class IdWatchLoop(
             status.Show(
                 WatchFormatter.FormatStatus(
                     statistics,
-                    connections.CurrentMember,
+                    connections.CurrentMemberAddress,
                     connections.ReconnectCount,
                     waiting,
                     Console.WindowWidth - 1

@@ -11,12 +11,12 @@ internal sealed class MemberCallException(StatusCode statusCode, string detail, 
 
     public MemberCallException(RpcException failure)
         : this(failure.StatusCode, FormatStatus(failure.Status), failure) =>
-        Reason = failure.Trailers.GetValue(ReasonTrailer) ?? "";
+        ReasonCode = failure.Trailers.GetValue(ReasonTrailer) ?? "";
 
     public StatusCode StatusCode { get; } = statusCode;
 
     /// <summary>The member's word for programs; empty where the status is no member's.</summary>
-    public string Reason { get; } = "";
+    public string ReasonCode { get; } = "";
 
     /// <summary>Whether a connection took the request: before that no member can have done it.</summary>
     public bool WasSent { get; init; } = true;

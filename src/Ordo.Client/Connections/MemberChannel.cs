@@ -34,7 +34,7 @@ internal sealed class MemberChannel : IDisposable
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
             PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
         };
-        if (settings.Certificate is { } certificate)
+        if (settings.ClientCertificate is { } certificate)
         {
             handler.SslOptions.ClientCertificates = [certificate];
         }
@@ -43,20 +43,20 @@ internal sealed class MemberChannel : IDisposable
             address,
             new GrpcChannelOptions { HttpHandler = new SendTrackingHandler(handler), DisposeHttpClient = true }
         );
-        var invoker = settings.Token is not { Length: > 0 } token
+        var invoker = settings.AccessToken is not { Length: > 0 } token
             ? _channel.CreateCallInvoker()
             : _channel.Intercept(headers => AddBearerToken(headers, token));
-        Cluster = new Cluster.ClusterClient(invoker);
-        Sequences = new Sequences.SequencesClient(invoker);
-        Registers = new Registers.RegistersClient(invoker);
-        Topics = new Topics.TopicsClient(invoker);
+        ClusterClient = new Cluster.ClusterClient(invoker);
+        SequencesClient = new Sequences.SequencesClient(invoker);
+        RegistersClient = new Registers.RegistersClient(invoker);
+        TopicsClient = new Topics.TopicsClient(invoker);
     }
 
-    public Cluster.ClusterClient Cluster { get; }
-    public Sequences.SequencesClient Sequences { get; }
+    public Cluster.ClusterClient ClusterClient { get; }
+    public Sequences.SequencesClient SequencesClient { get; }
 
-    public Registers.RegistersClient Registers { get; }
-    public Topics.TopicsClient Topics { get; }
+    public Registers.RegistersClient RegistersClient { get; }
+    public Topics.TopicsClient TopicsClient { get; }
 
     /// <summary>One message there, one back.</summary>
     /// <exception cref="MemberCallException">It did not end well, or the channel was closed before.</exception>
@@ -102,11 +102,11 @@ internal sealed class MemberChannel : IDisposable
     }
 
     /// <exception cref="MemberCallException">The channel was closed.</exception>
-    public AsyncDuplexStreamingCall<NextFrame, NextReplyFrame> OpenStream(CancellationToken cancellationToken)
+    public AsyncDuplexStreamingCall<NextFrame, NextReplyFrame> OpenNextIdStream(CancellationToken cancellationToken)
     {
         try
         {
-            return Sequences.NextStream(cancellationToken: cancellationToken);
+            return SequencesClient.NextStream(cancellationToken: cancellationToken);
         }
         catch (ObjectDisposedException disposed)
         {

@@ -17,11 +17,11 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
 
     private readonly ClientSettings _settings;
     private readonly ILogger _logger;
-    private readonly MemberSelector _selector;
+    private readonly MemberSelector _memberSelector;
     private readonly HashSet<Uri> _configuredEndpoints;
     private readonly Lock _lock = new();
     private readonly CancellationToken _closingToken;
-    private MemberConnection? _current;
+    private MemberConnection? _currentConnection;
     private Task<MemberConnection?>? _connectTask;
     private Guid? _clusterId;
 
@@ -31,24 +31,24 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         _settings = settings;
         _logger = logger;
         _clusterId = settings.ClusterId;
-        _selector = new MemberSelector(settings.Random, settings.MaxBackoff);
+        _memberSelector = new MemberSelector(settings.Random, settings.MaxBackoff);
         _configuredEndpoints = [.. settings.Endpoints];
         foreach (var address in settings.Endpoints)
         {
-            _selector.Add(address);
+            _memberSelector.Add(address);
         }
     }
 
     /// <summary>Why the last attempt failed, in one sentence for a caller who waited in vain.</summary>
-    public string LastFailure { get; private set; } = "No member was asked yet.";
+    public string LastFailureMessage { get; private set; } = "No member was asked yet.";
 
-    public MemberConnection? Current
+    public MemberConnection? CurrentConnection
     {
         get
         {
             lock (_lock)
             {
-                return _current;
+                return _currentConnection;
             }
         }
     }
@@ -77,8 +77,8 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         {
             lock (_lock)
             {
-                return _current is not null
-                    || (_selector.SelectNext(_settings.Elapsed) is { } next && next.Delay < FailFastMaxDelay);
+                return _currentConnection is not null
+                    || (_memberSelector.SelectNext(_settings.Elapsed) is { } next && next.Delay < FailFastMaxDelay);
             }
         }
     }
@@ -90,7 +90,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     {
         lock (_lock)
         {
-            if (_current is { } connection)
+            if (_currentConnection is { } connection)
             {
                 return new ValueTask<MemberConnection?>(connection);
             }
@@ -114,14 +114,14 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     {
         lock (_lock)
         {
-            if (_current != connection)
+            if (_currentConnection != connection)
             {
                 return;
             }
 
-            _current = null;
-            _selector.RecordDisconnect(connection.Address, _settings.Elapsed);
-            LastFailure = $"{FormatAddress(connection.Address)}: {reason}";
+            _currentConnection = null;
+            _memberSelector.RecordDisconnect(connection.Address, _settings.Elapsed);
+            LastFailureMessage = $"{FormatAddress(connection.Address)}: {reason}";
         }
 
         LogConnectionLost(FormatAddress(connection.Address), reason);
@@ -135,7 +135,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         {
             lock (_lock)
             {
-                _selector.RecordSuccess(connection.Address);
+                _memberSelector.RecordSuccess(connection.Address);
             }
         }
     }
@@ -183,8 +183,8 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     {
         lock (_lock) // A connection that is made at this moment is either seen here, or sees that the client is closed.
         {
-            var connection = _current;
-            _current = null;
+            var connection = _currentConnection;
+            _currentConnection = null;
             return connection;
         }
     }
@@ -194,7 +194,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         (Uri Address, TimeSpan Delay)? choice;
         lock (_lock)
         {
-            choice = _selector.SelectNext(_settings.Elapsed);
+            choice = _memberSelector.SelectNext(_settings.Elapsed);
         }
 
         if (choice is not { } next)
@@ -276,8 +276,8 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
             ?? $"{FormatAddress(address)} is a member of cluster {clusterId}, not of {_clusterId}.";
         lock (_lock)
         {
-            _selector.ExcludeMember(address, reason);
-            if (_selector.AllExcludedReason is { } exclusionReason)
+            _memberSelector.ExcludeMember(address, reason);
+            if (_memberSelector.AllExcludedReason is { } exclusionReason)
             {
                 ClusterMismatchError ??= new OrdoRejectedException(
                     OrdoErrorCode.ClusterMismatch,
@@ -345,11 +345,11 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
             {
                 if (MemberAddress.TryParse(member.Address, connection.Address, out var address))
                 {
-                    _selector.Add(address);
+                    _memberSelector.Add(address);
                 }
             }
 
-            _current = connection;
+            _currentConnection = connection;
         }
 
         OrdoClientTelemetry.RecordConnection(FormatAddress(connection.Address));
@@ -366,16 +366,16 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     {
         lock (_lock)
         {
-            _selector.RecordFailure(address, _settings.Elapsed, isUntrusted);
-            LastFailure = reason.StartsWith(FormatAddress(address), StringComparison.Ordinal)
+            _memberSelector.RecordFailure(address, _settings.Elapsed, isUntrusted);
+            LastFailureMessage = reason.StartsWith(FormatAddress(address), StringComparison.Ordinal)
                 ? reason
                 : $"{FormatAddress(address)}: {reason}";
             CertificateTrustError =
-                _selector.AreAllUntrusted && isUnauthenticated
-                    ? new OrdoRejectedException(OrdoErrorCode.AccessDenied, LastFailure)
-                : _selector.AreAllUntrusted
+                _memberSelector.AreAllUntrusted && isUnauthenticated
+                    ? new OrdoRejectedException(OrdoErrorCode.AccessDenied, LastFailureMessage)
+                : _memberSelector.AreAllUntrusted
                     ? new OrdoUnavailableException(
-                        $"No member is trusted: a certificate must be for its member's address and have a root that this machine trusts (SSL_CERT_FILE names a file of roots). Last: {LastFailure}"
+                        $"No member is trusted: a certificate must be for its member's address and have a root that this machine trusts (SSL_CERT_FILE names a file of roots). Last: {LastFailureMessage}"
                     )
                 : null;
         }

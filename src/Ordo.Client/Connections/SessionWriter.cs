@@ -11,7 +11,7 @@ internal sealed class SessionWriter(UnaryCallInvoker invoker)
 #pragma warning restore CA1001
 {
     private readonly SemaphoreSlim _writeLock = new(1);
-    private ulong _requestNumber;
+    private ulong _lastRequestNumber;
 
     /// <summary>The session, to end it; 0 when there is none.</summary>
     public ulong SessionId { get; private set; }
@@ -33,14 +33,14 @@ internal sealed class SessionWriter(UnaryCallInvoker invoker)
             while (true)
             {
                 await EnsureSessionAsync(deadline, cancellationToken).ConfigureAwait(false);
-                _requestNumber++;
+                _lastRequestNumber++;
                 setSession(
                     request,
                     new SessionRequest
                     {
                         SessionId = SessionId,
-                        Number = _requestNumber,
-                        LowestPending = _requestNumber,
+                        Number = _lastRequestNumber,
+                        LowestPending = _lastRequestNumber,
                     }
                 );
                 var attempts = new AttemptTracker();
@@ -92,7 +92,7 @@ internal sealed class SessionWriter(UnaryCallInvoker invoker)
                     )
                     .ConfigureAwait(false)
             ).SessionId;
-            _requestNumber = 0;
+            _lastRequestNumber = 0;
         }
     }
 
@@ -103,12 +103,12 @@ internal sealed class SessionWriter(UnaryCallInvoker invoker)
 
         public void RecordFailure(MemberCallException failure)
         {
-            if (failure.Reason == ProtocolMapper.SessionNotFoundReason)
+            if (failure.ReasonCode == ProtocolMapper.SessionNotFoundReason)
             {
                 throw new SessionEndedException();
             }
 
-            if (failure.Reason == ProtocolMapper.ResponseDiscardedReason)
+            if (failure.ReasonCode == ProtocolMapper.ResponseDiscardedReason)
             {
                 // Ends the call: the cluster never will have the answer again.
                 throw new OrdoOutcomeUnknownException(
@@ -122,7 +122,7 @@ internal sealed class SessionWriter(UnaryCallInvoker invoker)
             }
             else
             {
-                IsOutcomeUnknown |= failure.WasSent && failure.Reason != ProtocolMapper.UnavailableReason;
+                IsOutcomeUnknown |= failure.WasSent && failure.ReasonCode != ProtocolMapper.UnavailableReason;
             }
         }
     }

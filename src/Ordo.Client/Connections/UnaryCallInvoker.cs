@@ -12,13 +12,13 @@ internal sealed class UnaryCallInvoker(
 )
 {
     public static readonly UnaryRpc<DescribeRequest, DescribeReply> DescribeRpc = static (member, request, options) =>
-        member.Cluster.DescribeAsync(request, options);
+        member.ClusterClient.DescribeAsync(request, options);
 
     public static readonly UnaryRpc<OpenSessionRequest, OpenSessionReply> OpenSessionRpc = static (
         member,
         request,
         options
-    ) => member.Sequences.OpenSessionAsync(request, options);
+    ) => member.SequencesClient.OpenSessionAsync(request, options);
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(20);
 
@@ -136,7 +136,7 @@ internal sealed class UnaryCallInvoker(
             throw new OrdoUnavailableException(
                 closingToken.IsCancellationRequested
                     ? "The client was closed before the call began."
-                    : $"Other calls were not done {TimeoutMessageText}, and this one waited for them.",
+                    : $"Other calls were not done {WithinTimeoutPhrase}, and this one waited for them.",
                 canceled
             );
         }
@@ -146,7 +146,7 @@ internal sealed class UnaryCallInvoker(
     public async Task CloseSessionsAsync(IEnumerable<ulong> sessions)
     {
         var openSessions = sessions.Where(session => session != 0).ToList();
-        if (openSessions.Count == 0 || connections.Current is not { } connection)
+        if (openSessions.Count == 0 || connections.CurrentConnection is not { } connection)
         {
             return;
         }
@@ -157,7 +157,8 @@ internal sealed class UnaryCallInvoker(
             await Task.WhenAll(
                     requests.Select(request =>
                         connection.Channel.CallAsync(
-                            static (member, request, options) => member.Sequences.CloseSessionAsync(request, options),
+                            static (member, request, options) =>
+                                member.SequencesClient.CloseSessionAsync(request, options),
                             request,
                             settings.CloseSessionTimeout,
                             CancellationToken.None
@@ -183,7 +184,7 @@ internal sealed class UnaryCallInvoker(
         return await TryGetConnectionAsync(deadline, waitForReady: true, cancellationToken).ConfigureAwait(false);
     }
 
-    private string TimeoutMessageText => $"within {settings.Timeout.TotalSeconds:0.###} s";
+    private string WithinTimeoutPhrase => $"within {settings.Timeout.TotalSeconds:0.###} s";
 
     private TimeSpan GetRemainingTime(TimeSpan deadline)
     {
@@ -256,13 +257,13 @@ internal sealed class UnaryCallInvoker(
         if (remaining == TimeSpan.Zero)
         {
             throw new OrdoUnavailableException(
-                $"No member answered {TimeoutMessageText}. Last: {connections.LastFailure}"
+                $"No member answered {WithinTimeoutPhrase}. Last: {connections.LastFailureMessage}"
             );
         }
 
         if (!waitForReady && !connections.CanConnectNow)
         {
-            throw new OrdoUnavailableException($"No member answers. Last: {connections.LastFailure}");
+            throw new OrdoUnavailableException($"No member answers. Last: {connections.LastFailureMessage}");
         }
 
         try
@@ -307,7 +308,7 @@ internal sealed class UnaryCallInvoker(
     /// </summary>
     public void RecordFailure(MemberConnection connection, MemberCallException failure, bool isCallerDeadline)
     {
-        if (failure.Reason.Length > 0)
+        if (failure.ReasonCode.Length > 0)
         {
             connections.ReportUnavailable(connection);
         }

@@ -24,7 +24,7 @@ internal sealed class OrdoHealthCheck(IOrdoClient client) : IHealthCheck
         {
             var cluster = client is OrdoClient grpcClient // Who asks for health does not wait for it.
                 ? ProtocolMapper.ToClusterInfo(
-                    await grpcClient.Invoker.DescribeClusterFailFastAsync(cancellationToken).ConfigureAwait(false)
+                    await grpcClient.UnaryInvoker.DescribeClusterFailFastAsync(cancellationToken).ConfigureAwait(false)
                 )
                 : await client.DescribeClusterAsync(cancellationToken).ConfigureAwait(false);
             return cluster.LeaderId is { } leader

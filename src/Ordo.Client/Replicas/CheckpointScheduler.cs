@@ -11,12 +11,12 @@ namespace Ordo.Client;
 internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions options, bool isUnderTest)
 {
     private const long CheckpointIntervalBytes = 8 * 1024 * 1024;
-    private const long EarlyCheckpointCount = 100;
+    private const long InitialCheckpointsUnderTest = 100;
 
     private long _checkpointOffset;
-    private long _dueOffset = options.CheckpointInterval;
+    private long _nextCheckpointOffset = options.CheckpointInterval;
     private long _bytesSinceCheckpoint;
-    private long _stateBytes;
+    private long _stateSizeInBytes;
     private volatile Exception? _lastFailure;
 
     /// <summary>Why the state could not be saved at the last attempt, or null if it could.</summary>
@@ -50,8 +50,8 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
     public bool IsDue(TopicMessage message)
     {
         _bytesSinceCheckpoint += message.Data.Length;
-        return message.Offset >= _dueOffset
-            || _bytesSinceCheckpoint >= Math.Max(CheckpointIntervalBytes, _stateBytes / 2);
+        return message.Offset >= _nextCheckpointOffset
+            || _bytesSinceCheckpoint >= Math.Max(CheckpointIntervalBytes, _stateSizeInBytes / 2);
     }
 
     /// <summary>
@@ -73,7 +73,7 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
             if (topicInfo?.Id == lastMessage.TopicId && topicInfo.CheckpointOffset > _checkpointOffset)
             {
                 _lastFailure = null;
-                ScheduleNext(topicInfo.CheckpointOffset, _stateBytes);
+                ScheduleNext(topicInfo.CheckpointOffset, _stateSizeInBytes);
                 return;
             }
 
@@ -96,8 +96,8 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
                 LogCheckpointFailed(options.Logger, failure, topic.Name, failure.Message);
             }
 
-            ScheduleNext(_checkpointOffset, _stateBytes);
-            _dueOffset = isUnderTest ? offset + 1 : offset + (options.CheckpointInterval / 10) + 1;
+            ScheduleNext(_checkpointOffset, _stateSizeInBytes);
+            _nextCheckpointOffset = isUnderTest ? offset + 1 : offset + (options.CheckpointInterval / 10) + 1;
         }
     }
 
@@ -116,12 +116,15 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
     /// <summary>Replicas take turns by chance: the first one whose turn it is saves for all.</summary>
     private void ScheduleNext(long offset, long stateBytes)
     {
-        (_checkpointOffset, _bytesSinceCheckpoint, _stateBytes) = (offset, 0, stateBytes);
-        _dueOffset =
+        (_checkpointOffset, _bytesSinceCheckpoint, _stateSizeInBytes) = (offset, 0, stateBytes);
+        _nextCheckpointOffset =
             offset + options.CheckpointInterval + Random.Shared.NextInt64((options.CheckpointInterval / 4) + 1);
         if (isUnderTest)
         {
-            _dueOffset = Math.Min(_dueOffset, offset + (offset < EarlyCheckpointCount ? 1 : offset / 10));
+            _nextCheckpointOffset = Math.Min(
+                _nextCheckpointOffset,
+                offset + (offset < InitialCheckpointsUnderTest ? 1 : offset / 10)
+            );
         }
     }
 

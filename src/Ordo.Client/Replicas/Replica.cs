@@ -34,7 +34,7 @@ internal sealed partial class Replica<TState>(
 
     private readonly CommandDispatcher<TState> _dispatcher = CommandDispatcher<TState>.Create();
     private readonly CheckpointFormat<TState> _checkpointFormat = new(serializer);
-    private readonly StoredResultCache _results = CreateResultCache(options);
+    private readonly StoredResultCache _resultCache = CreateResultCache(options);
     private readonly ReplicaRegistry? _registry = (topic as IReplicaOwner)?.Replicas;
     private readonly ConcurrentDictionary<string, TaskCompletionSource<object?>> _pendingCommands = new();
     private readonly PriorityQueue<TaskCompletionSource, long> _offsetWaiters = new();
@@ -49,7 +49,7 @@ internal sealed partial class Replica<TState>(
     private long _commandCounter;
     private long _applyingSinceMs; // Zero while no command is being applied.
     private volatile bool _hasJoined;
-    private volatile Exception? _failure; // What keeps the loop from following the topic.
+    private volatile Exception? _lastTopicFailure; // What keeps the loop from following the topic.
     private volatile Stall? _stall;
 
     /// <summary>What this copy cannot take: the command at a place, or where it is to begin; and why.</summary>
@@ -181,7 +181,7 @@ internal sealed partial class Replica<TState>(
             return (FormatStall(stall), stall.Cause);
         }
 
-        if (_failure is { } failure)
+        if (_lastTopicFailure is { } failure)
         {
             return ($"The replica of {topic.Name} cannot follow its topic: {failure.Message}", failure);
         }
@@ -223,7 +223,7 @@ internal sealed partial class Replica<TState>(
         var keyHash = Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(idempotencyKey)), 0, 8);
         lock (_lock)
         {
-            _results.Pin(keyHash); // Otherwise, concurrent commands could evict the result before it is looked up.
+            _resultCache.Pin(keyHash); // Otherwise, concurrent commands could evict the result before it is looked up.
         }
 
         try
@@ -234,7 +234,7 @@ internal sealed partial class Replica<TState>(
         {
             lock (_lock)
             {
-                _results.Unpin(keyHash);
+                _resultCache.Unpin(keyHash);
             }
         }
     }
@@ -261,7 +261,7 @@ internal sealed partial class Replica<TState>(
 
         lock (_lock)
         {
-            if (_results.TryGet(offset, keyHash, out var result))
+            if (_resultCache.TryGet(offset, keyHash, out var result))
             {
                 return result;
             }
@@ -323,13 +323,13 @@ internal sealed partial class Replica<TState>(
                 {
                     await LoadLatestCheckpointAsync(cancellationToken).ConfigureAwait(false);
                 }
-                else if (_failure is not null)
+                else if (_lastTopicFailure is not null)
                 {
                     // A quiet topic would not show that the failure is over.
                     await topic.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
                 }
 
-                _failure = null;
+                _lastTopicFailure = null;
                 await ApplyMessagesAsync(cancellationToken).ConfigureAwait(false);
                 if (_state is null)
                 {
@@ -358,12 +358,12 @@ internal sealed partial class Replica<TState>(
             catch (Exception failure)
 #pragma warning restore CA1031
             {
-                if (failure.Message != _failure?.Message && failure.Message != _stall?.Cause.Message)
+                if (failure.Message != _lastTopicFailure?.Message && failure.Message != _stall?.Cause.Message)
                 {
                     LogRetrying(options.Logger, topic.Name, failure.Message); // Once, however long it lasts.
                 }
 
-                _failure = failure;
+                _lastTopicFailure = failure;
                 if (failure is OrdoRejectedException rejection)
                 {
                     FailWaiters(rejection); // Waiting does not help, for example if a permission is missing.
@@ -418,7 +418,7 @@ internal sealed partial class Replica<TState>(
             isRecreatedTopic = _cursor.TopicId != 0 && _cursor.TopicId != cursor.TopicId;
             _minReadableOffset = isRecreatedTopic ? 0 : _minReadableOffset;
             (_state, _cursor) = (state, cursor);
-            _results.Load(results);
+            _resultCache.Load(results);
         }
 
         if (isRecreatedTopic)
@@ -491,7 +491,11 @@ internal sealed partial class Replica<TState>(
 
                 if (message.ContentType.StartsWith(KeyedCommandContentTypePrefix, StringComparison.Ordinal))
                 {
-                    _results.Add(message.Offset, message.ContentType[KeyedCommandContentTypePrefix.Length..], result);
+                    _resultCache.Add(
+                        message.Offset,
+                        message.ContentType[KeyedCommandContentTypePrefix.Length..],
+                        result
+                    );
                 }
 
                 (_state, _cursor) = (state, message.NextCursor);
@@ -552,8 +556,8 @@ internal sealed partial class Replica<TState>(
     /// <summary>Needs no lock, because only the loop that calls it changes the state.</summary>
     private byte[] EncodeCheckpoint(byte[]? verifiedState) =>
         verifiedState is null
-            ? _checkpointFormat.Encode(_state!, _results.All)
-            : CheckpointFormat<TState>.CombineStateAndResults(verifiedState, _results.All);
+            ? _checkpointFormat.Encode(_state!, _resultCache.All)
+            : CheckpointFormat<TState>.CombineStateAndResults(verifiedState, _resultCache.All);
 
     /// <summary>Completes when the message at a place is applied.</summary>
     private Task WaitUntilAppliedAsync(TopicCursor cursor)

@@ -12,7 +12,7 @@ internal interface IReplicaOwner
 /// <summary>The running replicas of one client, for the client's health check.</summary>
 internal sealed class ReplicaRegistry
 {
-    private readonly ConcurrentDictionary<IHealthCheck, bool> _replicas = new();
+    private readonly ConcurrentDictionary<IHealthCheck, bool> _replicaHealthChecks = new();
 
     /// <summary>
     /// Whether this is the client of a unit test. Its replicas checkpoint from the first command on, and they stop if
@@ -20,9 +20,9 @@ internal sealed class ReplicaRegistry
     /// </summary>
     public bool IsUnderTest { get; set; }
 
-    public void Add(IHealthCheck replica) => _replicas[replica] = true;
+    public void Add(IHealthCheck replica) => _replicaHealthChecks[replica] = true;
 
-    public void Remove(IHealthCheck replica) => _replicas.TryRemove(replica, out _);
+    public void Remove(IHealthCheck replica) => _replicaHealthChecks.TryRemove(replica, out _);
 
     /// <summary>Returns the worst of a client's own health and the health of its replicas.</summary>
     public static async Task<HealthCheckResult> CombineHealthAsync(
@@ -32,7 +32,7 @@ internal sealed class ReplicaRegistry
     )
     {
         var worst = clientHealth;
-        foreach (var replica in (client as IReplicaOwner)?.Replicas._replicas.Keys ?? [])
+        foreach (var replica in (client as IReplicaOwner)?.Replicas._replicaHealthChecks.Keys ?? [])
         {
             var result = await replica.CheckHealthAsync(context).ConfigureAwait(false);
             worst = result.Status < worst.Status ? result : worst;

@@ -26,7 +26,7 @@ internal sealed class StoredResultCache(Func<FieldSerializer> createSerializer, 
     private readonly Lazy<FieldSerializer> _serializer = new(createSerializer);
     private readonly Queue<StoredResult> _resultsOldestFirst = new();
     private readonly Dictionary<long, StoredResult> _byOffset = [];
-    private readonly Dictionary<string, (int PinCount, StoredResult? Result)> _pins = [];
+    private readonly Dictionary<string, (int PinCount, StoredResult? Result)> _pinsByKeyHash = [];
     private long _totalBytes;
 
     public IEnumerable<StoredResult> All => _resultsOldestFirst;
@@ -45,16 +45,16 @@ internal sealed class StoredResultCache(Func<FieldSerializer> createSerializer, 
     /// <summary>Keeps the next result for a key until <see cref="Unpin"/>, even if it is evicted.</summary>
     public void Pin(string keyHash)
     {
-        var (pinCount, result) = _pins.GetValueOrDefault(keyHash);
-        _pins[keyHash] = (pinCount + 1, result);
+        var (pinCount, result) = _pinsByKeyHash.GetValueOrDefault(keyHash);
+        _pinsByKeyHash[keyHash] = (pinCount + 1, result);
     }
 
     public void Unpin(string keyHash)
     {
-        _pins.Remove(keyHash, out var pin);
+        _pinsByKeyHash.Remove(keyHash, out var pin);
         if (pin.PinCount > 1)
         {
-            _pins[keyHash] = (pin.PinCount - 1, pin.Result);
+            _pinsByKeyHash[keyHash] = (pin.PinCount - 1, pin.Result);
         }
     }
 
@@ -74,15 +74,15 @@ internal sealed class StoredResultCache(Func<FieldSerializer> createSerializer, 
         }
 
         Add(stored);
-        if (_pins.TryGetValue(keyHash, out var pin))
+        if (_pinsByKeyHash.TryGetValue(keyHash, out var pin))
         {
-            _pins[keyHash] = (pin.PinCount, stored with { Unserialized = result });
+            _pinsByKeyHash[keyHash] = (pin.PinCount, stored with { Unserialized = result });
         }
     }
 
     public bool TryGet(long offset, string keyHash, out object? result)
     {
-        var pinned = _pins.GetValueOrDefault(keyHash).Result;
+        var pinned = _pinsByKeyHash.GetValueOrDefault(keyHash).Result;
         var isPinned = pinned?.Offset == offset;
         var stored = isPinned ? pinned : _byOffset.GetValueOrDefault(offset);
         if (stored is null || stored.KeyHash != keyHash)

@@ -18,7 +18,7 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
     private TaskCompletionSource<IdRange>? _abandonedOutcome;
 
     public string SequenceOrTopicName { get; private set; } = "";
-    public int RequestedCount { get; private set; }
+    public int RequestedIdCount { get; private set; }
     public string? IdempotencyKey { get; private set; }
     public bool MustExist { get; private set; }
 
@@ -43,7 +43,7 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
     /// <summary>
     /// In how many places it may be done: how often it was sent, less the times a member said that it was not done.
     /// </summary>
-    public int UnresolvedAttempts { get; set; }
+    public int UnresolvedAttemptCount { get; set; }
 
     public bool WasSent { get; set; }
 
@@ -72,7 +72,7 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
         CancellationToken cancellationToken
     )
     {
-        (SequenceOrTopicName, RequestedCount, Payload, IdempotencyKey, MustExist) = (
+        (SequenceOrTopicName, RequestedIdCount, Payload, IdempotencyKey, MustExist) = (
             name,
             count,
             payload,
@@ -83,7 +83,7 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
         TraceParent = Activity.Current is { Recorded: true, IdFormat: ActivityIdFormat.W3C } activity
             ? activity.Id
             : null;
-        (UnresolvedAttempts, RetryCount, RetryAt, WasSent, UnavailableReason) = (0, 0, 0, false, null);
+        (UnresolvedAttemptCount, RetryCount, RetryAt, WasSent, UnavailableReason) = (0, 0, 0, false, null);
     }
 
     /// <summary>Lets the caller's token end the wait. When it has ended already, nothing is left behind.</summary>

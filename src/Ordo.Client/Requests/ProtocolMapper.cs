@@ -72,7 +72,7 @@ internal static class ProtocolMapper
         );
 
     public static OrdoRejectedException? ToRejection(MemberCallException failure) =>
-        ToRejection(failure.StatusCode, failure.Reason, failure.Message);
+        ToRejection(failure.StatusCode, failure.ReasonCode, failure.Message);
 
     /// <summary>The exception for an answer that is a refusal; null when the outcome is open.</summary>
     /// <remarks>

@@ -45,8 +45,8 @@ internal sealed class RequestFrameBuilder
         item.Name = request.SequenceOrTopicName;
         item.Count =
             request.Payload is not null ? InvalidCountSentinel
-            : request.RequestedCount == 1 ? 0
-            : (uint)request.RequestedCount;
+            : request.RequestedIdCount == 1 ? 0
+            : (uint)request.RequestedIdCount;
         item.MustExist = request.MustExist;
         item.Key = request.IdempotencyKey ?? "";
         item.TraceParent = request.TraceParent ?? "";

@@ -9,18 +9,18 @@ internal sealed class RequestPool
 {
     private const int MaxRetained = 4096; // What a client with many callers has under way at once; more go to the collector.
 
-    private readonly ConcurrentQueue<PendingRequest> _items = new();
-    private PendingRequest? _fastPathItem;
+    private readonly ConcurrentQueue<PendingRequest> _idleRequests = new();
+    private PendingRequest? _fastPathRequest;
     private int _count;
 
     public PendingRequest Rent()
     {
-        if (Interlocked.Exchange(ref _fastPathItem, null) is { } fastItem)
+        if (Interlocked.Exchange(ref _fastPathRequest, null) is { } fastItem)
         {
             return fastItem;
         }
 
-        if (_items.TryDequeue(out var request))
+        if (_idleRequests.TryDequeue(out var request))
         {
             Interlocked.Decrement(ref _count);
             return request;
@@ -31,14 +31,14 @@ internal sealed class RequestPool
 
     public void Return(PendingRequest request)
     {
-        if (Interlocked.CompareExchange(ref _fastPathItem, request, null) is null)
+        if (Interlocked.CompareExchange(ref _fastPathRequest, request, null) is null)
         {
             return;
         }
 
         if (Interlocked.Increment(ref _count) <= MaxRetained)
         {
-            _items.Enqueue(request);
+            _idleRequests.Enqueue(request);
         }
         else
         {

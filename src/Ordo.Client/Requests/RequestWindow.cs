@@ -11,11 +11,11 @@ internal sealed class RequestWindow
     private readonly PendingRequest?[] _requests = new PendingRequest?[Size];
 
     /// <summary>The lowest number that is awaited; the next one when none is.</summary>
-    public ulong LowestPendingNumber { get; private set; } = 1;
+    public ulong LowestPendingRequestNumber { get; private set; } = 1;
 
-    public ulong NextNumber { get; private set; } = 1;
+    public ulong NextRequestNumber { get; private set; } = 1;
     public int Count { get; private set; }
-    public bool HasCapacity => NextNumber - LowestPendingNumber < Size;
+    public bool HasCapacity => NextRequestNumber - LowestPendingRequestNumber < Size;
 
     /// <summary>Takes a request in and gives it its number.</summary>
     public void Add(PendingRequest request)
@@ -25,15 +25,15 @@ internal sealed class RequestWindow
             throw new InvalidOperationException("The window is full.");
         }
 
-        request.RequestNumber = NextNumber;
-        _requests[NextNumber % Size] = request;
-        NextNumber++;
+        request.RequestNumber = NextRequestNumber;
+        _requests[NextRequestNumber % Size] = request;
+        NextRequestNumber++;
         Count++;
     }
 
     /// <summary>The request of a number; null when it no longer waits, or never did.</summary>
     public PendingRequest? Find(ulong number) =>
-        number >= LowestPendingNumber && number < NextNumber ? _requests[number % Size] : null;
+        number >= LowestPendingRequestNumber && number < NextRequestNumber ? _requests[number % Size] : null;
 
     public bool Remove(PendingRequest request)
     {
@@ -44,9 +44,9 @@ internal sealed class RequestWindow
 
         _requests[request.RequestNumber % Size] = null;
         Count--;
-        while (LowestPendingNumber < NextNumber && _requests[LowestPendingNumber % Size] is null)
+        while (LowestPendingRequestNumber < NextRequestNumber && _requests[LowestPendingRequestNumber % Size] is null)
         {
-            LowestPendingNumber++;
+            LowestPendingRequestNumber++;
         }
 
         return true;

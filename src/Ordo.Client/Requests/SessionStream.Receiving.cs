@@ -8,7 +8,7 @@ namespace Ordo.Client.Requests;
 internal sealed partial class SessionStream
 {
     private readonly Queue<(PendingRequest Request, IdRange Ids, Exception? Failure)> _completions = new();
-    private int _openSessionRetries;
+    private int _openSessionRetryCount;
 
     /// <summary>
     /// Runs the loop; when a fault of this library breaks it, who waits is told, and the next request starts it again.
@@ -27,7 +27,7 @@ internal sealed partial class SessionStream
     {
         while (ShouldKeepRunning())
         {
-            if (await _connections.TryGetConnectionAsync().ConfigureAwait(false) is not { } connection)
+            if (await _connectionManager.TryGetConnectionAsync().ConfigureAwait(false) is not { } connection)
             {
                 FailIfNoUsableMember();
                 continue;
@@ -46,7 +46,7 @@ internal sealed partial class SessionStream
             }
             catch (MemberCallException failure)
             {
-                _connections.ReportFailure(connection, failure.Message);
+                _connectionManager.ReportFailure(connection, failure.Message);
             }
             finally
             {
@@ -66,7 +66,7 @@ internal sealed partial class SessionStream
             _completions.Clear();
             pending = RemoveFailedRequestsLocked(
                 (_, request, _) =>
-                    request.UnresolvedAttempts == 0
+                    request.UnresolvedAttemptCount == 0
                         ? new OrdoUnavailableException(
                             "The client failed before the request had left. Ask again, and report the inner exception.",
                             fault
@@ -105,7 +105,7 @@ internal sealed partial class SessionStream
             return;
         }
 
-        using var call = connection.Channel.OpenStream(_closingToken);
+        using var call = connection.Channel.OpenNextIdStream(_closingToken);
         OnStreamOpened(connection, call.RequestStream);
         try
         {
@@ -148,19 +148,19 @@ internal sealed partial class SessionStream
                     )
                     .ConfigureAwait(false)
             ).SessionId;
-            _openSessionRetries = 0;
-            _connections.ReportSuccess(connection);
+            _openSessionRetryCount = 0;
+            _connectionManager.ReportSuccess(connection);
             return true;
         }
         catch (MemberCallException failure) when (ProtocolMapper.ToRejection(failure) is { } rejection)
         {
-            _connections.ReportSuccess(connection);
+            _connectionManager.ReportSuccess(connection);
             FailUnsentRequests(rejection);
         }
-        catch (MemberCallException failure) when (failure.Reason.Length > 0)
+        catch (MemberCallException failure) when (failure.ReasonCode.Length > 0)
         {
-            _connections.ReportUnavailable(connection);
-            await Task.Delay(ComputeRetryDelay(_openSessionRetries++), _settings.Clock, _closingToken)
+            _connectionManager.ReportUnavailable(connection);
+            await Task.Delay(ComputeRetryDelay(_openSessionRetryCount++), _settings.Clock, _closingToken)
                 .ConfigureAwait(false);
         }
 
@@ -175,8 +175,12 @@ internal sealed partial class SessionStream
             _connection = connection;
             _requestStream = stream;
             _lastReplyAt = _settings.Clock.GetTimestamp();
-            _nextRequestNumberToSend = _requestWindow.LowestPendingNumber; // Everything that waits goes out again.
-            for (var number = _requestWindow.LowestPendingNumber; number < _requestWindow.NextNumber; number++)
+            _nextRequestNumberToSend = _requestWindow.LowestPendingRequestNumber; // Everything that waits goes out again.
+            for (
+                var number = _requestWindow.LowestPendingRequestNumber;
+                number < _requestWindow.NextRequestNumber;
+                number++
+            )
             {
                 if (_requestWindow.Find(number) is { RetryAt: > 0 } request)
                 {
@@ -212,7 +216,7 @@ internal sealed partial class SessionStream
                 _sessionId = 0;
                 failed = RemoveFailedRequestsLocked(
                     static (_, request, _) =>
-                        request.UnresolvedAttempts > 0 ? CreateSessionEndedException(request) : null,
+                        request.UnresolvedAttemptCount > 0 ? CreateSessionEndedException(request) : null,
                     now: 0
                 );
             }
@@ -240,17 +244,17 @@ internal sealed partial class SessionStream
                 }
             }
 
-            _completionsInLastFrame = _completions.Count;
+            _completionCountInLastFrame = _completions.Count;
             keepStreamOpen = !_isSessionLost || HasRequestsInFlight();
         }
 
         if (_completions.Count > 0)
         {
-            _connections.ReportSuccess(connection);
+            _connectionManager.ReportSuccess(connection);
         }
         else if (isUnavailable)
         {
-            _connections.ReportUnavailable(connection);
+            _connectionManager.ReportUnavailable(connection);
         }
 
         DrainCompletions();
@@ -286,20 +290,20 @@ internal sealed partial class SessionStream
                 _completions.Enqueue((request, ProtocolMapper.ToIdRange(item), null));
                 break;
             case StatusCode.Unavailable:
-                request.UnresolvedAttempts--;
+                request.UnresolvedAttemptCount--;
                 request.UnavailableReason = item.Detail;
                 ScheduleRetry(request);
                 break;
             case StatusCode.InvalidArgument when request.Payload is not null: // All else that a member could refuse so was checked here.
-                request.UnresolvedAttempts--;
+                request.UnresolvedAttemptCount--;
                 request.UnavailableReason ??=
                     "A member runs a version that knows no topics. Update it, then they can be used.";
                 ScheduleRetry(request);
                 break;
             case StatusCode.FailedPrecondition when item.Reason == ProtocolMapper.SessionNotFoundReason:
                 _isSessionLost = true;
-                request.UnresolvedAttempts--;
-                if (request.UnresolvedAttempts > 0)
+                request.UnresolvedAttemptCount--;
+                if (request.UnresolvedAttemptCount > 0)
                 {
                     EnqueueFailure(request, CreateSessionEndedException(request));
                 }
@@ -327,7 +331,7 @@ internal sealed partial class SessionStream
         {
             ScheduleRetry(request);
         }
-        else if (ProtocolMapper.IsStoredInSession(rejection.ErrorCode) || --request.UnresolvedAttempts <= 0)
+        else if (ProtocolMapper.IsStoredInSession(rejection.ErrorCode) || --request.UnresolvedAttemptCount <= 0)
         {
             EnqueueFailure(request, rejection);
         }
@@ -347,9 +351,13 @@ internal sealed partial class SessionStream
 
     private bool HasRequestsInFlight()
     {
-        for (var number = _requestWindow.LowestPendingNumber; number < _requestWindow.NextNumber; number++)
+        for (
+            var number = _requestWindow.LowestPendingRequestNumber;
+            number < _requestWindow.NextRequestNumber;
+            number++
+        )
         {
-            if (_requestWindow.Find(number) is { UnresolvedAttempts: > 0, RetryAt: 0 })
+            if (_requestWindow.Find(number) is { UnresolvedAttemptCount: > 0, RetryAt: 0 })
             {
                 return true;
             }
@@ -385,9 +393,9 @@ internal sealed partial class SessionStream
     /// </summary>
     private void FailIfNoUsableMember()
     {
-        if (_connections.ClusterMismatchError is not { } clusterMismatch)
+        if (_connectionManager.ClusterMismatchError is not { } clusterMismatch)
         {
-            if (_connections.CertificateTrustError is { } trustError)
+            if (_connectionManager.CertificateTrustError is { } trustError)
             {
                 FailUnsentRequests(trustError);
             }
@@ -400,7 +408,7 @@ internal sealed partial class SessionStream
         {
             failed = RemoveFailedRequestsLocked(
                 (_, request, _) =>
-                    request.UnresolvedAttempts == 0 ? clusterMismatch : CreateNoUsableMemberException(request),
+                    request.UnresolvedAttemptCount == 0 ? clusterMismatch : CreateNoUsableMemberException(request),
                 now: 0
             );
         }
@@ -414,7 +422,7 @@ internal sealed partial class SessionStream
         lock (_lock)
         {
             failed = RemoveFailedRequestsLocked(
-                (_, request, _) => request.UnresolvedAttempts == 0 ? error : null,
+                (_, request, _) => request.UnresolvedAttemptCount == 0 ? error : null,
                 now: 0
             );
         }

@@ -35,7 +35,7 @@ internal sealed partial class SessionStream
                 try
                 {
                     await stream.WriteAsync(frame).ConfigureAwait(false);
-                    OrdoClientTelemetry.RecordRetries(_retriesInFrame);
+                    OrdoClientTelemetry.RecordRetries(_retryCountInFrame);
                 }
                 catch (Exception failure)
                     when (failure
@@ -91,7 +91,7 @@ internal sealed partial class SessionStream
 
         if (connection is not null)
         {
-            _connections.ReportFailure(connection, "the client failed to send to it.");
+            _connectionManager.ReportFailure(connection, "the client failed to send to it.");
         }
     }
 
@@ -106,8 +106,8 @@ internal sealed partial class SessionStream
                 return null;
             }
 
-            _retriesInFrame = 0;
-            _frameBuilder.Reset(_sessionId, _requestWindow.LowestPendingNumber);
+            _retryCountInFrame = 0;
+            _frameBuilder.Reset(_sessionId, _requestWindow.LowestPendingRequestNumber);
             foreach (var request in _dueRetries)
             {
                 if (
@@ -123,7 +123,7 @@ internal sealed partial class SessionStream
             }
 
             _dueRetries.Clear();
-            for (; _nextRequestNumberToSend < _requestWindow.NextNumber; _nextRequestNumberToSend++)
+            for (; _nextRequestNumberToSend < _requestWindow.NextRequestNumber; _nextRequestNumberToSend++)
             {
                 if (_requestWindow.Find(_nextRequestNumberToSend) is { } request)
                 {
@@ -148,9 +148,9 @@ internal sealed partial class SessionStream
 
     private void AddToFrame(PendingRequest request)
     {
-        _retriesInFrame += request.WasSent ? 1 : 0;
+        _retryCountInFrame += request.WasSent ? 1 : 0;
         request.WasSent = true;
-        request.UnresolvedAttempts++;
+        request.UnresolvedAttemptCount++;
         _frameBuilder.Add(request);
     }
 
@@ -163,7 +163,11 @@ internal sealed partial class SessionStream
         }
 
         _dueRetries.Clear();
-        for (var number = _requestWindow.LowestPendingNumber; number < _requestWindow.NextNumber; number++)
+        for (
+            var number = _requestWindow.LowestPendingRequestNumber;
+            number < _requestWindow.NextRequestNumber;
+            number++
+        )
         {
             if (_requestWindow.Find(number) is { RetryAt: > 0 } request && request.RetryAt <= now)
             {

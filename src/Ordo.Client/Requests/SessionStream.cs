@@ -16,7 +16,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
     private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMilliseconds(250);
 
-    private readonly MemberConnectionManager _connections;
+    private readonly MemberConnectionManager _connectionManager;
     private readonly ClientSettings _settings;
     private readonly Lock _lock = new();
     private readonly RequestWindow _requestWindow = new();
@@ -27,8 +27,8 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
     private ulong _sessionId;
     private ulong _nextRequestNumberToSend = 1;
     private int _scheduledRetryCount;
-    private int _completionsInLastFrame;
-    private int _retriesInFrame;
+    private int _completionCountInLastFrame;
+    private int _retryCountInFrame;
     private long _lastReplyAt;
     private bool _isSessionLost;
     private bool _isSending;
@@ -39,7 +39,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
 
     public SessionStream(MemberConnectionManager connections, ClientSettings settings, CancellationToken closingToken)
     {
-        _connections = connections;
+        _connectionManager = connections;
         _settings = settings;
         _closingToken = closingToken;
     }
@@ -75,7 +75,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
             }
 
             _requestWindow.Add(request);
-            runInline = _requestWindow.Count == 1 && _completionsInLastFrame <= 1; // The first of many who were told together is alone for a moment only.
+            runInline = _requestWindow.Count == 1 && _completionCountInLastFrame <= 1; // The first of many who were told together is alone for a moment only.
             if (_requestWindow.Count == 1)
             {
                 _lastReplyAt = _settings.Clock.GetTimestamp();
@@ -110,7 +110,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
                 return; // It has ended.
             }
 
-            if (request.UnresolvedAttempts == 0)
+            if (request.UnresolvedAttemptCount == 0)
             {
                 RemoveRequest(request);
                 exception = new OperationCanceledException(
@@ -159,7 +159,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
         FailRequests(failed);
         if (stalledConnection is not null)
         {
-            _connections.ReportFailure(stalledConnection, "it leaves requests without an answer.");
+            _connectionManager.ReportFailure(stalledConnection, "it leaves requests without an answer.");
         }
 
         if (startSendLoop)
@@ -187,7 +187,11 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
     )
     {
         List<(PendingRequest, Exception)>? failed = null;
-        for (var number = _requestWindow.LowestPendingNumber; number < _requestWindow.NextNumber; number++)
+        for (
+            var number = _requestWindow.LowestPendingRequestNumber;
+            number < _requestWindow.NextRequestNumber;
+            number++
+        )
         {
             if (
                 _requestWindow.Find(number) is { } request
@@ -203,7 +207,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
     }
 
     private static OrdoException CreateClosedException(PendingRequest request) =>
-        request.UnresolvedAttempts == 0
+        request.UnresolvedAttemptCount == 0
             ? new OrdoUnavailableException("The client was closed before the request had left.")
             : new OrdoOutcomeUnknownException(
                 $"The client was closed while the request was under way: {request.OutcomeUnknownText}."
@@ -219,15 +223,15 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
 
     private OrdoException CreateTimeoutException(PendingRequest request)
     {
-        if (_connections.ClusterMismatchError is { } clusterMismatch && request.UnresolvedAttempts == 0)
+        if (_connectionManager.ClusterMismatchError is { } clusterMismatch && request.UnresolvedAttemptCount == 0)
         {
             return clusterMismatch;
         }
 
         var timeoutPhrase = $"within {_settings.Timeout.TotalSeconds:0.###} s";
-        return request.UnresolvedAttempts == 0
+        return request.UnresolvedAttemptCount == 0
             ? new OrdoUnavailableException(
-                $"No member took the request {timeoutPhrase}: none of it was done. Last: {request.UnavailableReason ?? _connections.LastFailure}"
+                $"No member took the request {timeoutPhrase}: none of it was done. Last: {request.UnavailableReason ?? _connectionManager.LastFailureMessage}"
             )
             : new OrdoOutcomeUnknownException(
                 request.IdempotencyKey is null

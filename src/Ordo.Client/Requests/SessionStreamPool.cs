@@ -10,7 +10,7 @@ internal sealed class SessionStreamPool
     /// <summary>How exactly time-outs and pauses are kept.</summary>
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(20);
 
-    private readonly MemberConnectionManager _connections;
+    private readonly MemberConnectionManager _connectionManager;
     private readonly ClientSettings _settings;
     private readonly CancellationToken _closingToken;
     private readonly Lock _growLock = new();
@@ -24,7 +24,7 @@ internal sealed class SessionStreamPool
         CancellationToken closingToken
     )
     {
-        _connections = connections;
+        _connectionManager = connections;
         _settings = settings;
         _closingToken = closingToken;
         _timer = DetachedExecutionContext.Run(() =>
@@ -112,7 +112,7 @@ internal sealed class SessionStreamPool
                 return null;
             }
 
-            var stream = new SessionStream(_connections, _settings, _closingToken);
+            var stream = new SessionStream(_connectionManager, _settings, _closingToken);
             stream.TryAddRequest(request);
             _streams = [.. _streams, stream];
             return stream;

@@ -94,8 +94,8 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
     )
     {
         var reply = await client
-            .Invoker.InvokeReadOrDefaultAsync(
-                static (member, request, options) => member.Topics.GetAsync(request, options),
+            .UnaryInvoker.InvokeReadOrDefaultAsync(
+                static (member, request, options) => member.TopicsClient.GetAsync(request, options),
                 new GetTopicRequest { Name = name, Level = (Protocol.V1.ReadLevel)readLevel },
                 cancellationToken
             )
@@ -109,7 +109,7 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
         {
             await client
                 .SessionWriter.WriteAsync(
-                    static (member, request, options) => member.Topics.RemoveAsync(request, options),
+                    static (member, request, options) => member.TopicsClient.RemoveAsync(request, options),
                     new RemoveRequest { Name = name },
                     static (request, session) => request.Session = session,
                     cancellationToken
@@ -133,7 +133,7 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
         ClientLimits.CheckName(consumer, "consumer");
         ClientLimits.CheckOffset(cursor.Offset, min: 0);
         return client.SessionWriter.WriteAsync(
-            static (member, request, options) => member.Topics.SetConsumerOffsetAsync(request, options),
+            static (member, request, options) => member.TopicsClient.SetConsumerOffsetAsync(request, options),
             new SetConsumerOffsetRequest
             {
                 Topic = name,
@@ -151,7 +151,7 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
     {
         ClientLimits.CheckOffset(offset, min: 1);
         return client.SessionWriter.WriteAsync(
-            static (member, request, options) => member.Topics.SkipAsync(request, options),
+            static (member, request, options) => member.TopicsClient.SkipAsync(request, options),
             new SkipRequest
             {
                 Topic = name,
@@ -234,8 +234,8 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
         LoadCheckpointRequest request,
         CancellationToken cancellationToken
     ) =>
-        client.Invoker.InvokeReadOrDefaultAsync(
-            static (member, request, options) => member.Topics.LoadCheckpointAsync(request, options),
+        client.UnaryInvoker.InvokeReadOrDefaultAsync(
+            static (member, request, options) => member.TopicsClient.LoadCheckpointAsync(request, options),
             request,
             cancellationToken
         );
@@ -245,7 +245,7 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
         CancellationToken cancellationToken
     ) =>
         client.SessionWriter.WriteAsync(
-            static (member, request, options) => member.Topics.SaveCheckpointAsync(request, options),
+            static (member, request, options) => member.TopicsClient.SaveCheckpointAsync(request, options),
             request,
             static (request, session) => request.Session = session,
             cancellationToken
@@ -266,7 +266,7 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
         return ProtocolMapper.ToTopicInfo(
             await client
                 .SessionWriter.WriteAsync(
-                    static (member, request, options) => member.Topics.SetAsync(request, options),
+                    static (member, request, options) => member.TopicsClient.SetAsync(request, options),
                     request,
                     static (request, session) => request.Session = session,
                     cancellationToken

@@ -35,11 +35,11 @@ internal sealed class TopicSubscription(OrdoClient client, string topic, TopicCu
                 {
                     var frame = _call.ResponseStream.Current;
                     _cursor = new TopicCursor(frame.Messages[^1].Offset + 1, frame.TopicId);
-                    client.Connections.ReportSuccess(_connection!);
+                    client.ConnectionManager.ReportSuccess(_connection!);
                     return frame;
                 }
 
-                client.Connections.ReportFailure(_connection!, "it ended a stream of messages.");
+                client.ConnectionManager.ReportFailure(_connection!, "it ended a stream of messages.");
             }
             catch (RpcException failure)
             {
@@ -53,7 +53,7 @@ internal sealed class TopicSubscription(OrdoClient client, string topic, TopicCu
 
             Dispose();
             await client
-                .Invoker.DelayBeforeRetryAsync(client.Invoker.DefaultDeadline, cancellationToken)
+                .UnaryInvoker.DelayBeforeRetryAsync(client.UnaryInvoker.DefaultDeadline, cancellationToken)
                 .ConfigureAwait(false);
         }
     }
@@ -70,7 +70,7 @@ internal sealed class TopicSubscription(OrdoClient client, string topic, TopicCu
         try
         {
             _connection = await client
-                .Invoker.ConnectAsync(client.Invoker.DefaultDeadline, cancellationToken)
+                .UnaryInvoker.ConnectAsync(client.UnaryInvoker.DefaultDeadline, cancellationToken)
                 .ConfigureAwait(false);
         }
         catch (OrdoUnavailableException)
@@ -80,7 +80,7 @@ internal sealed class TopicSubscription(OrdoClient client, string topic, TopicCu
 
         try
         {
-            _call = _connection?.Channel.Topics.Subscribe(
+            _call = _connection?.Channel.TopicsClient.Subscribe(
                 new SubscribeRequest
                 {
                     Topic = topic,
@@ -100,7 +100,7 @@ internal sealed class TopicSubscription(OrdoClient client, string topic, TopicCu
 
     private void HandleFailure(MemberCallException failure, Metadata trailers)
     {
-        if (failure.Reason == OffsetOutOfRangeReason)
+        if (failure.ReasonCode == OffsetOutOfRangeReason)
         {
             var nextOffset = long.Parse(trailers.GetValue("ordo-next") ?? "0", CultureInfo.InvariantCulture);
             var topicId = ulong.Parse(trailers.GetValue("ordo-topic") ?? "0", CultureInfo.InvariantCulture);
@@ -117,6 +117,6 @@ internal sealed class TopicSubscription(OrdoClient client, string topic, TopicCu
             throw rejection;
         }
 
-        client.Invoker.RecordFailure(_connection!, failure, isCallerDeadline: false);
+        client.UnaryInvoker.RecordFailure(_connection!, failure, isCallerDeadline: false);
     }
 }

@@ -12,26 +12,26 @@ public static class CliOptions
 
     /// <summary>An option that takes a whole number; null when it is not given.</summary>
     /// <param name="description">What it is for and what holds without it, as sentences; the limits are added.</param>
-    public static Option<long?> NumberOption(string name, string description, long min, long max) =>
+    public static Option<long?> IntegerOption(string name, string description, long min, long max) =>
         new(name)
         {
             Description = $"{description} [{FormatRange(min, max)}]",
             HelpName = "N",
-            CustomParser = result => ParseNumber(result, name, min, max),
+            CustomParser = result => ParseInteger(result, name, min, max),
         };
 
     /// <summary>A whole number behind the verb.</summary>
     /// <param name="description">What it is, as a sentence; the limits are added.</param>
-    public static Argument<int> NumberArgument(string name, string description, int min, int max) =>
+    public static Argument<int> IntegerArgument(string name, string description, int min, int max) =>
         new(name)
         {
             Description = $"{description} [{FormatRange(min, max)}]",
             HelpName = name,
-            CustomParser = result => (int)(ParseNumber(result, name, min, max) ?? 0),
+            CustomParser = result => (int)(ParseInteger(result, name, min, max) ?? 0),
         };
 
     public static Argument<int> PortArgument(string description, string name = "PORT") =>
-        NumberArgument(name, description, 1, HostAndPort.MaxPort);
+        IntegerArgument(name, description, 1, HostAndPort.MaxPort);
 
     /// <summary>Somebody's address behind the verb.</summary>
     public static Argument<HostAndPort> AddressArgument(string name, string description) =>
@@ -79,7 +79,7 @@ public static class CliOptions
         max == long.MaxValue ? $"{min} or more" : $"{min} to {max}";
 
     /// <summary>Reads a whole number within limits; null when it is none, and then the error is told.</summary>
-    public static long? ParseNumber(ArgumentResult result, string name, long min, long max)
+    public static long? ParseInteger(ArgumentResult result, string name, long min, long max)
     {
         var text = result.Tokens[0].Value;
         if (

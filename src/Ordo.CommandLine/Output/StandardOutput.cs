@@ -17,7 +17,7 @@ public static class StandardOutput
     private const int BufferChars = 16 * 1024; // Some thousand ids.
 
     /// <summary>Makes it what <see cref="Console.Out"/> writes to, each call at once.</summary>
-    public static void Install()
+    public static void InstallAsConsoleOut()
     {
         if (!OperatingSystem.IsWindows())
         {
@@ -43,8 +43,8 @@ public static class StandardOutput
 internal sealed partial class StandardOutputStream : Stream
 {
     private const int FileDescriptor = 1;
-    private const int InterruptedError = 4;
-    private const int BrokenPipeError = 32;
+    private const int InterruptedErrno = 4;
+    private const int BrokenPipeErrno = 32;
 
     public override bool CanRead => false;
     public override bool CanSeek => false;
@@ -95,9 +95,9 @@ internal sealed partial class StandardOutputStream : Stream
         {
             Thread.Sleep(1); // Somebody made the pipe non-blocking, and its reader is slow.
         }
-        else if (error != InterruptedError)
+        else if (error != InterruptedErrno)
         {
-            throw error == BrokenPipeError
+            throw error == BrokenPipeErrno
                 ? new OutputClosedException()
                 : new IOException($"The standard output cannot be written: {Marshal.GetPInvokeErrorMessage(error)}");
         }

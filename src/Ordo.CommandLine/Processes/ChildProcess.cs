@@ -50,7 +50,7 @@ public sealed class ChildProcess : IDisposable
         }
 
         Id = process.Id;
-        Exited = WaitForExitAsync();
+        ExitTask = WaitForExitAsync();
     }
 
     /// <summary>What this program was started with.</summary>
@@ -59,7 +59,7 @@ public sealed class ChildProcess : IDisposable
     public int Id { get; }
 
     /// <summary>Completes when it has ended and all was read that it printed.</summary>
-    public Task<ChildExit> Exited { get; }
+    public Task<ChildExit> ExitTask { get; }
 
     /// <summary>The first line of its output, by which many a verb says that it is there.</summary>
     /// <exception cref="ChildFailedException">It ended before.</exception>
@@ -95,7 +95,7 @@ public sealed class ChildProcess : IDisposable
         var program = LaunchCommand;
         var startInfo = new ProcessStartInfo(
             program[0],
-            [.. program.Skip(1), .. arguments, ParentWatcher.ChildArgument]
+            [.. program.Skip(1), .. arguments, ParentWatcher.ChildCommandLineArgument]
         )
         {
             UseShellExecute = false,
@@ -142,7 +142,7 @@ public sealed class ChildProcess : IDisposable
     public async Task StopAsync()
     {
         _process.StandardInput.Close();
-        if (await Task.WhenAny(Exited, Task.Delay(StopTimeout)) != Exited)
+        if (await Task.WhenAny(ExitTask, Task.Delay(StopTimeout)) != ExitTask)
         {
             await KillAsync();
         }
@@ -152,7 +152,7 @@ public sealed class ChildProcess : IDisposable
     public async Task KillAsync()
     {
         _process.Kill();
-        await Exited;
+        await ExitTask;
     }
 
     public void Dispose() => _process.Dispose();

@@ -11,7 +11,7 @@ public static class ParentWatcher
     private const string OptionName = "--exit-on-stdin-close";
 
     /// <summary>What a parent adds to the words of a child.</summary>
-    public static string ChildArgument => OptionName;
+    public static string ChildCommandLineArgument => OptionName;
 
     /// <summary>The option of a verb that may be a child; no help text shows it.</summary>
     public static Option<bool> CreateOption() => new(OptionName) { Hidden = true };

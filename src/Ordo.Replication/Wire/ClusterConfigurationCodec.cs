@@ -15,7 +15,7 @@ public static class ClusterConfigurationCodec
     {
         writer.WriteByte((byte)identity.Member.Value);
         WriteGuid(writer, identity.DirectoryId);
-        writer.WriteBool(identity.HasStarted);
+        writer.WriteBool(identity.HasEverStarted);
         Write(writer, identity.Configuration);
         writer.WriteBool(identity.IsRolledBack);
         writer.WriteVarUInt64((ulong)identity.Incarnations.Count);
@@ -24,7 +24,7 @@ public static class ClusterConfigurationCodec
             incarnation.Write(writer);
         }
 
-        WriteClusterOrigin(writer, identity.Origin);
+        WriteClusterOrigin(writer, identity.ClusterOrigin);
         WriteGuid(writer, identity.DiscoveredClusterId);
     }
 
@@ -34,7 +34,7 @@ public static class ClusterConfigurationCodec
         var member = new MemberId(reader.ReadByte());
         var directoryId = ReadGuid(ref reader);
         var hasStarted = reader.ReadBool();
-        var identity = new DirectoryIdentity(member, directoryId, Read(ref reader)) { HasStarted = hasStarted };
+        var identity = new DirectoryIdentity(member, directoryId, Read(ref reader)) { HasEverStarted = hasStarted };
         if (!reader.IsFullyConsumed) // Earlier versions end here.
         {
             identity = identity with { IsRolledBack = reader.ReadBool(), Incarnations = ReadIncarnations(ref reader) };
@@ -44,7 +44,7 @@ public static class ClusterConfigurationCodec
         {
             identity = identity with
             {
-                Origin = ReadClusterOrigin(ref reader),
+                ClusterOrigin = ReadClusterOrigin(ref reader),
                 DiscoveredClusterId = ReadGuid(ref reader),
             };
         }
@@ -55,7 +55,7 @@ public static class ClusterConfigurationCodec
     internal static void WriteClusterOrigin(ByteWriter writer, ClusterOrigin origin)
     {
         writer.WriteVarInt64(origin.CreatedAtUnixMs);
-        writer.WriteBool(origin.IsBootstrapped);
+        writer.WriteBool(origin.WasCreatedByBootstrap);
         WriteGuid(writer, origin.RestoredFromClusterId);
     }
 

@@ -14,14 +14,14 @@ public static class HandshakeCodec
     public const byte ProtocolVersion = 9;
 
     public const int MaxBytes = 16 * 1024;
-    private const byte HandshakeKind = 1;
-    private const byte RejectionKind = 2;
+    private const byte HandshakeFrameKind = 1;
+    private const byte RejectionFrameKind = 2;
 
     private static ReadOnlySpan<byte> Magic => "ORDO"u8;
 
     public static void Write(ByteWriter writer, Handshake handshake)
     {
-        var start = BeginFrame(writer, HandshakeKind);
+        var start = BeginFrame(writer, HandshakeFrameKind);
         writer.WriteByte((byte)handshake.From.Value);
         writer.WriteByte((byte)handshake.To.Value);
         ClusterConfigurationCodec.WriteGuid(writer, handshake.DirectoryId);
@@ -36,7 +36,7 @@ public static class HandshakeCodec
         writer.WriteBool(handshake.IsSecure);
         writer.WriteBool(handshake.IsCorrupt);
         writer.WriteString(handshake.ServerVersion);
-        ClusterConfigurationCodec.WriteClusterOrigin(writer, handshake.Origin);
+        ClusterConfigurationCodec.WriteClusterOrigin(writer, handshake.ClusterOrigin);
         ClusterConfigurationCodec.WriteGuid(writer, handshake.DiscoveredClusterId);
         writer.WriteBool(handshake.IsDiscoveringCluster);
         writer.WriteBool(handshake.HasLeader);
@@ -48,7 +48,7 @@ public static class HandshakeCodec
 
     public static void WriteRejection(ByteWriter writer, string reason)
     {
-        var start = BeginFrame(writer, RejectionKind);
+        var start = BeginFrame(writer, RejectionFrameKind);
         writer.WriteString(reason);
         FrameCodec.EndFrame(writer, start);
     }
@@ -72,7 +72,7 @@ public static class HandshakeCodec
         }
 
         var kind = reader.ReadByte();
-        if (kind == RejectionKind)
+        if (kind == RejectionFrameKind)
         {
             var reason = reader.ReadString();
             return (null, reader.IsFullyConsumed ? reason : "The peer's refusal is malformed.");
@@ -95,7 +95,7 @@ public static class HandshakeCodec
             IsSecure = reader.ReadBool(),
             IsCorrupt = reader.ReadBool(),
             ServerVersion = reader.ReadString(),
-            Origin = ClusterConfigurationCodec.ReadClusterOrigin(ref reader),
+            ClusterOrigin = ClusterConfigurationCodec.ReadClusterOrigin(ref reader),
             DiscoveredClusterId = ClusterConfigurationCodec.ReadGuid(ref reader),
             IsDiscoveringCluster = reader.ReadBool(),
             HasLeader = reader.ReadBool(),
@@ -104,7 +104,7 @@ public static class HandshakeCodec
             MayBootstrap = reader.ReadBool(),
         };
 
-        return kind == HandshakeKind && reader.IsFullyConsumed
+        return kind == HandshakeFrameKind && reader.IsFullyConsumed
             ? (handshake, null)
             : (null, "The peer's greeting is malformed.");
     }

@@ -57,8 +57,8 @@ public static class MessageCodec
                 writer.WriteByte((byte)MessageKind.MemberStatus);
                 writer.WriteByte((byte)m.Role);
                 writer.WriteVarInt64(m.AppliedIndex.Value);
-                writer.WriteVarInt64(m.ClusterTime.ClusterTimeMs);
-                writer.WriteBool(m.ClusterTime.IsConfirmedByLeader);
+                writer.WriteVarInt64(m.ClusterTimeReport.ClusterTimeMs);
+                writer.WriteBool(m.ClusterTimeReport.IsConfirmedByLeader);
                 m.LastFlushedRecord.Write(writer);
                 writer.WriteUInt64(m.StateHash.ContentHash);
                 writer.WriteUInt64(m.StateHash.ChainHash);

@@ -29,7 +29,7 @@ internal sealed class AuthenticationMiddleware(
     /// <summary>Whether a quorum has confirmed this member's state since the process started.</summary>
     private volatile bool _hasCaughtUp;
 
-    public MemberHost Host => host;
+    public MemberHost MemberHost => host;
 
     /// <summary>The users that this member has applied. Empty means that every client may do everything.</summary>
     /// <remarks>
@@ -55,7 +55,7 @@ internal sealed class AuthenticationMiddleware(
         }
 
         response.ContentType = GrpcContentType; // A gRPC response that consists of headers only.
-        response.Headers["grpc-status"] = problem.Status switch
+        response.Headers["grpc-status"] = problem.StatusCode switch
         {
             StatusCodes.Status401Unauthorized or StatusCodes.Status429TooManyRequests => "16",
             StatusCodes.Status403Forbidden => "7",
@@ -63,7 +63,7 @@ internal sealed class AuthenticationMiddleware(
             _ => "4",
         };
         response.Headers["grpc-message"] = Uri.EscapeDataString(problem.Detail);
-        response.Headers["ordo-reason"] = problem.Code;
+        response.Headers["ordo-reason"] = problem.ErrorCode;
     }
 
     public void Use(IApplicationBuilder app) =>
@@ -155,7 +155,7 @@ internal sealed class AuthenticationMiddleware(
         if (IsLocalRead(request, requirement))
         {
             // An operator needs the status most when there is no quorum, so the recovered users have to do then.
-            await CatchUpAsync(host.ElectionTimeout);
+            await CatchUpAsync(host.ElectionTimeoutMax);
             return null;
         }
 

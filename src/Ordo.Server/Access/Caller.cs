@@ -19,7 +19,7 @@ internal sealed class Caller
     private const string BearerScheme = "Bearer ";
     private const string CommonNameOid = "2.5.4.3"; // RFC 4519, section 2.3.
 
-    private readonly AuthenticationMiddleware _authentication;
+    private readonly AuthenticationMiddleware _authenticationMiddleware;
     private readonly byte[]? _tokenDigest;
     private readonly X509Certificate2? _certificate;
     private IReadOnlyList<AccessUser> _cachedUserList = [];
@@ -27,7 +27,7 @@ internal sealed class Caller
 
     public Caller(AuthenticationMiddleware authentication, HttpContext context)
     {
-        _authentication = authentication;
+        _authenticationMiddleware = authentication;
         _certificate = context.Connection.ClientCertificate;
         var authorization = context.Request.Headers.Authorization.ToString();
         if (authorization.StartsWith(BearerScheme, StringComparison.OrdinalIgnoreCase))
@@ -46,7 +46,7 @@ internal sealed class Caller
     public bool HasCredentials => _tokenDigest is not null || _certificate is not null;
 
     /// <summary>The user that the credentials identify now, or null.</summary>
-    public AccessUser? User => FindUser(_authentication.Users);
+    public AccessUser? User => FindUser(_authenticationMiddleware.Users);
 
     /// <summary>The principal for the commands of this client.</summary>
     public Principal Principal =>
@@ -76,7 +76,7 @@ internal sealed class Caller
     /// </summary>
     public HttpProblem? CheckPermission(Permission permission, string name)
     {
-        var users = _authentication.Users;
+        var users = _authenticationMiddleware.Users;
         if (users.Count == 0)
         {
             return null;
@@ -104,14 +104,14 @@ internal sealed class Caller
             return denial;
         }
 
-        await _authentication.CatchUpAsync(_authentication.Host.ElectionTimeout);
+        await _authenticationMiddleware.CatchUpAsync(_authenticationMiddleware.MemberHost.ElectionTimeoutMax);
         return CheckPermission(permission, name);
     }
 
     /// <summary>Checks a permission against the current users, which a quorum confirms first.</summary>
     /// <returns>Null if the permission is met.</returns>
     public async Task<HttpProblem?> AuthorizeAsync(Permission permission, string name, TimeSpan deadline) =>
-        await _authentication.CatchUpAsync(deadline) ?? CheckPermission(permission, name);
+        await _authenticationMiddleware.CatchUpAsync(deadline) ?? CheckPermission(permission, name);
 
     /// <summary>Reads the state, and then checks the permission against users that are at least as new.</summary>
     /// <param name="local">
@@ -127,7 +127,11 @@ internal sealed class Caller
         TimeSpan deadline
     )
     {
-        var outcome = await _authentication.Host.ReadAsync(read, local && _authentication.Users.Count == 0, deadline);
+        var outcome = await _authenticationMiddleware.MemberHost.ReadAsync(
+            read,
+            local && _authenticationMiddleware.Users.Count == 0,
+            deadline
+        );
         return CheckPermission(permission, name) is { } denial ? (default, denial) : (outcome, null);
     }
 

@@ -31,10 +31,10 @@ internal static partial class StartupSecurity
 
         var warning =
             $"Member {options.MemberId} listens at {address}, where whoever reaches its ports can change everything, read what is sent, or pose as a member.";
-        if (isBootstrapping && !options.Insecure && options.SettingPrefix == "--") // A program asks for a new cluster each time, and is warned only.
+        if (isBootstrapping && !options.AllowsInsecure && options.SettingPrefix == "--") // A program asks for a new cluster each time, and is warned only.
         {
             throw new ServerStartException(
-                $"{warning} Set {Settings.TlsCertificate.Key}, {Settings.TlsKey.Key}, {Settings.TlsCa.Key} and {Settings.FirstAdminToken.Key} for a new cluster (docs/SECURITY.md), or start it with --insecure."
+                $"{warning} Set {Settings.TlsCertificateFile.Key}, {Settings.TlsKeyFile.Key}, {Settings.TlsCaFile.Key} and {Settings.FirstAdminToken.Key} for a new cluster (docs/SECURITY.md), or start it with --insecure."
             );
         }
 

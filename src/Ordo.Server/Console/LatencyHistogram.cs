@@ -9,14 +9,14 @@ internal sealed class LatencyHistogram
 {
     private const int BucketsPerOctave = 8;
     private const int OctaveCount = 30; // Of microseconds: up to a quarter of an hour.
-    private readonly int[] _counts = new int[OctaveCount * BucketsPerOctave];
+    private readonly int[] _bucketCounts = new int[OctaveCount * BucketsPerOctave];
 
     public void Add(double seconds)
     {
         var microseconds = (uint)Math.Clamp(seconds * 1_000_000, BucketsPerOctave, (1u << OctaveCount) - 1);
         var octave = BitOperations.Log2(microseconds);
         Interlocked.Increment(
-            ref _counts[(octave * BucketsPerOctave) + (int)(microseconds >> (octave - 3)) - BucketsPerOctave]
+            ref _bucketCounts[(octave * BucketsPerOctave) + (int)(microseconds >> (octave - 3)) - BucketsPerOctave]
         );
     }
 
@@ -25,10 +25,10 @@ internal sealed class LatencyHistogram
     /// </summary>
     public (double P50Ms, double P99Ms)? GetPercentilesAndReset()
     {
-        var counts = Array.ConvertAll(_counts, _ => 0);
+        var counts = Array.ConvertAll(_bucketCounts, _ => 0);
         for (var bucket = 0; bucket < counts.Length; bucket++)
         {
-            counts[bucket] = Interlocked.Exchange(ref _counts[bucket], 0);
+            counts[bucket] = Interlocked.Exchange(ref _bucketCounts[bucket], 0);
         }
 
         var total = counts.Sum(count => (long)count);

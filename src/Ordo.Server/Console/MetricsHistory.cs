@@ -25,16 +25,16 @@ internal sealed class MetricsHistory : IDisposable
     private readonly Queue<MetricsSample> _samples = new(MaxSamples);
     private readonly Dictionary<string, long> _currentValues = new()
     {
-        [IdsMetric] = 0,
-        [MessagesMetric] = 0,
-        [LeaderMetric] = 0,
+        [IdsMetricName] = 0,
+        [MessagesMetricName] = 0,
+        [LeaderMetricName] = 0,
     };
     private (long Timestamp, long Ids, long Messages) _previousCounters;
 
-    private const string IdsMetric = "ordo.ids";
-    private const string MessagesMetric = "ordo.messages";
-    private const string LeaderMetric = "ordo.leader";
-    private const string DurationMetric = "ordo.request.duration";
+    private const string IdsMetricName = "ordo.ids";
+    private const string MessagesMetricName = "ordo.messages";
+    private const string LeaderMetricName = "ordo.leader";
+    private const string DurationMetricName = "ordo.request.duration";
 
     public MetricsHistory(Meter meter, TimeProvider time)
     {
@@ -43,7 +43,7 @@ internal sealed class MetricsHistory : IDisposable
         {
             if (
                 instrument.Meter == meter
-                && (_currentValues.ContainsKey(instrument.Name) || instrument.Name == DurationMetric)
+                && (_currentValues.ContainsKey(instrument.Name) || instrument.Name == DurationMetricName)
             )
             {
                 listener.EnableMeasurementEvents(instrument);
@@ -61,13 +61,13 @@ internal sealed class MetricsHistory : IDisposable
     /// <summary>
     /// What happened within ten seconds, a second; and the times in milliseconds, null when nobody asked for anything.
     /// </summary>
-    /// <param name="Leader">Who led at their end; 0 for nobody.</param>
+    /// <param name="LeaderId">Who led at their end; 0 for nobody.</param>
     private sealed record MetricsSample(
         double IdsPerSecond,
         double MessagesPerSecond,
         double? P50Ms,
         double? P99Ms,
-        int Leader
+        int LeaderId
     );
 
     /// <summary>The page reads it, and nobody else: it may change with the page.</summary>
@@ -84,7 +84,7 @@ internal sealed class MetricsHistory : IDisposable
     {
         lock (_lock)
         {
-            (_currentValues[IdsMetric], _currentValues[MessagesMetric], _currentValues[LeaderMetric]) = (
+            (_currentValues[IdsMetricName], _currentValues[MessagesMetricName], _currentValues[LeaderMetricName]) = (
                 _previousCounters.Ids,
                 _previousCounters.Messages,
                 0
@@ -102,14 +102,14 @@ internal sealed class MetricsHistory : IDisposable
 
             _samples.Enqueue(
                 new MetricsSample(
-                    GetCounterDelta(_currentValues[IdsMetric], _previousCounters.Ids) / seconds,
-                    GetCounterDelta(_currentValues[MessagesMetric], _previousCounters.Messages) / seconds,
+                    GetCounterDelta(_currentValues[IdsMetricName], _previousCounters.Ids) / seconds,
+                    GetCounterDelta(_currentValues[MessagesMetricName], _previousCounters.Messages) / seconds,
                     latency?.P50Ms,
                     latency?.P99Ms,
-                    (int)_currentValues[LeaderMetric]
+                    (int)_currentValues[LeaderMetricName]
                 )
             );
-            _previousCounters = (timestamp, _currentValues[IdsMetric], _currentValues[MessagesMetric]);
+            _previousCounters = (timestamp, _currentValues[IdsMetricName], _currentValues[MessagesMetricName]);
         }
     }
 
@@ -132,7 +132,7 @@ internal sealed class MetricsHistory : IDisposable
             WriteSeries("messages", sample => sample.MessagesPerSecond);
             WriteSeries("p50Ms", sample => sample.P50Ms);
             WriteSeries("p99Ms", sample => sample.P99Ms);
-            WriteSeries("leader", sample => sample.Leader);
+            WriteSeries("leader", sample => sample.LeaderId);
 
             void WriteSeries(string name, Func<MetricsSample, double?> value)
             {

@@ -13,7 +13,7 @@ internal static class ClientModelMapper
             sequence.Start,
             sequence.Step,
             sequence.LastId,
-            TimeSpan.FromMilliseconds(sequence.KeyRetentionMs)
+            TimeSpan.FromMilliseconds(sequence.IdempotencyKeyRetentionMs)
         );
 
     public static SequenceInfo ToSequenceInfo(string name, in CommandResult result) =>
@@ -21,18 +21,19 @@ internal static class ClientModelMapper
             name,
             result.SequenceStart,
             result.SequenceStep,
-            result.LastValue,
-            TimeSpan.FromMilliseconds(result.KeyRetentionMs)
+            result.LastIdOrOffset,
+            TimeSpan.FromMilliseconds(result.IdempotencyKeyRetentionMs)
         );
 
     public static IdRange ToIdRange(in CommandResult result) =>
-        new(result.FirstValue, result.LastValue, result.SequenceStep)
+        new(result.FirstIdOrOffset, result.LastIdOrOffset, result.SequenceStep)
         {
-            IsReplayed = result.IsReplayedByKey,
-            KeyExpiresAt = result.KeyExpiresAtMs == 0 ? null : ToDateTimeOffset(result.KeyExpiresAtMs),
-            DocumentDate = result.NumberTemplate?.Date,
+            IsReplayed = result.IsReplayedByIdempotencyKey,
+            KeyExpiresAt =
+                result.IdempotencyKeyExpiresAtMs == 0 ? null : ToDateTimeOffset(result.IdempotencyKeyExpiresAtMs),
+            DocumentDate = result.NumberTemplate?.DocumentDate,
             FormattedNumbers = result.NumberTemplate is { } form
-                ? [.. form.FormatRange(result.FirstValue, result.LastValue)]
+                ? [.. form.FormatRange(result.FirstIdOrOffset, result.LastIdOrOffset)]
                 : [],
         };
 
@@ -40,11 +41,11 @@ internal static class ClientModelMapper
         ToIdRange(
             new CommandResult
             {
-                FirstValue = key.FirstId,
-                LastValue = key.LastId,
+                FirstIdOrOffset = key.FirstId,
+                LastIdOrOffset = key.LastId,
                 SequenceStep = key.Step,
-                IsReplayedByKey = true,
-                KeyExpiresAtMs = key.ExpiresAtMs,
+                IsReplayedByIdempotencyKey = true,
+                IdempotencyKeyExpiresAtMs = key.ExpiresAtMs,
                 NumberTemplate = key.NumberTemplate,
             }
         );
@@ -59,10 +60,10 @@ internal static class ClientModelMapper
             topic.Id,
             topic.FirstOffset,
             topic.LastOffset,
-            topic.Bytes,
+            topic.SizeBytes,
             ToClientRetention(topic.Retention),
             topic.CheckpointOffset,
-            topic.Consumers
+            topic.NextOffsetByConsumer
         );
 
     /// <summary>Throws what a reader is told who cannot go on.</summary>

@@ -29,25 +29,25 @@ internal sealed partial class EmbeddedMember(
 
     private readonly ILogger<EmbeddedMember> _log = loggerFactory.CreateLogger<EmbeddedMember>();
     private MemberWebHost? _webHost;
-    private volatile MemberHost? _host;
+    private volatile MemberHost? _memberHost;
     private Task _monitorTask = Task.CompletedTask;
 
     public int Id { get; private set; }
 
     public bool CanRetry => !HasStopped;
 
-    public bool HasStopped => _host is { Stopped.IsCompleted: true };
+    public bool HasStopped => _memberHost is { Stopped.IsCompleted: true };
 
-    public MemberHost? Host => _host;
+    public MemberHost? MemberHost => _memberHost;
 
     public TimeSpan CallTimeout { get; private set; } = new OrdoMemberOptions().Timeout;
 
     public Task<CommandOutcome> SubmitAsync(Command command, TimeSpan deadline) =>
-        _host?.SubmitAsync(Principal.System, command, session: null, deadline)
+        _memberHost?.SubmitAsync(Principal.System, command, session: null, deadline)
         ?? Task.FromResult(new CommandOutcome(default, NotStartedFailure));
 
     public Task<ReadOutcome<T>> ReadAsync<T>(Func<OrdoState, T> read, bool local, TimeSpan timeout) =>
-        _host?.ReadAsync(read, local, timeout) ?? Task.FromResult(new ReadOutcome<T>(default, NotStartedFailure));
+        _memberHost?.ReadAsync(read, local, timeout) ?? Task.FromResult(new ReadOutcome<T>(default, NotStartedFailure));
 
     public Task<ReadOutcome<T>> WaitForValueAsync<T>(
         string name,
@@ -57,11 +57,11 @@ internal sealed partial class EmbeddedMember(
         CancellationToken cancellationToken
     )
         where T : class =>
-        _host?.WaitForValueAsync(name, read, local, timeout, cancellationToken)
+        _memberHost?.WaitForValueAsync(name, read, local, timeout, cancellationToken)
         ?? Task.FromResult(new ReadOutcome<T>(default, NotStartedFailure));
 
     public async Task<ClusterStatus?> GetClusterStatusAsync() =>
-        _host is { } host ? await host.GetClusterStatusAsync() : null;
+        _memberHost is { } host ? await host.GetClusterStatusAsync() : null;
 
     /// <summary>
     /// Opens the directory and the ports that are asked for, and waits until the member takes requests.
@@ -71,9 +71,9 @@ internal sealed partial class EmbeddedMember(
         var options = LoadOptions();
         var opensPorts = options.Self is not { ApiPort: 0, PeerPort: 0 };
         var address = opensPorts ? KestrelSetup.ResolveListenAddress(options) : null;
-        options.Certificate = ServerCertificate.Load(options.Tls, loggerFactory);
+        options.Certificate = ServerCertificate.Load(options.TlsFiles, loggerFactory);
         var host = openHost(options, loggerFactory);
-        _host = host;
+        _memberHost = host;
         if (address is not null)
         {
             _webHost = MemberWebHost.Build(host, options, address, loggerFactory, _ => { });
@@ -115,7 +115,7 @@ internal sealed partial class EmbeddedMember(
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
         _webHost?.EndStreamingCalls();
-        if (_host is { } host)
+        if (_memberHost is { } host)
         {
             await host.StopAsync();
             await _monitorTask;
@@ -135,7 +135,7 @@ internal sealed partial class EmbeddedMember(
             await webHost.DisposeAsync();
         }
 
-        if (_host is { } host)
+        if (_memberHost is { } host)
         {
             await host.DisposeAsync();
         }

@@ -12,7 +12,7 @@ internal static class EmbeddedOptionsLoader
     /// <summary>Beside the data of <c>ordo up</c>, which names the directories of members the same.</summary>
     private const string DefaultDataRoot = "ordo-data";
 
-    private const string Loopback = "127.0.0.1";
+    private const string LoopbackAddress = "127.0.0.1";
 
     /// <summary>What the section may hold besides, because the client library reads it, too.</summary>
     private static readonly HashSet<string> ClientSettingKeys = new(
@@ -65,7 +65,7 @@ internal static class EmbeddedOptionsLoader
                 [
                     new(
                         Math.Max(1, options.MemberId),
-                        Loopback,
+                        LoopbackAddress,
                         ApiPort: 0,
                         PeerPort: 0,
                         GetDefaultDataDirectory(Math.Max(1, options.MemberId))
@@ -77,10 +77,10 @@ internal static class EmbeddedOptionsLoader
             Members = [.. cluster.Members.Select(WithApiPort)],
             MemberId = options.MemberId == 0 && members.Count == 1 ? members[0].Id : options.MemberId,
             SettingPrefix = $"{OrdoMemberOptions.SectionName}:",
-            Tls = new TlsFilePaths(
-                ResolvePath(options.Tls.Certificate),
-                ResolvePath(options.Tls.Key),
-                ResolvePath(options.Tls.Ca)
+            TlsFiles = new TlsFilePaths(
+                ResolvePath(options.TlsFiles.CertificatePath),
+                ResolvePath(options.TlsFiles.KeyPath),
+                ResolvePath(options.TlsFiles.CaPath)
             ),
         };
         Settings.ValidateCombination(resolved, CreateSettingError);

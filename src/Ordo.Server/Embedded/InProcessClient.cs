@@ -91,14 +91,14 @@ internal sealed class InProcessClient(IInProcessMember member, Func<TimeSpan> ti
             ?? throw new OrdoUnavailableException("The member in this process is not started. Start the host first.");
         return new ClusterInfo(
             cluster.Id,
-            cluster.Leader,
+            cluster.LeaderId,
             cluster.Term,
             member.Id,
             [.. cluster.Members.Select(ToClusterMember)]
         );
 
         static ClusterMember ToClusterMember(ClusterMemberInfo row) =>
-            new(row.Id, row.Role, row.Voter, row.Applied, row.Address);
+            new(row.Id, row.Role, row.IsVoter, row.AppliedIndex, row.ApiAddress);
     }
 
     /// <summary>Refuses new calls; the member goes on, as it belongs to its host.</summary>

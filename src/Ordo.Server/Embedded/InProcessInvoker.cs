@@ -262,7 +262,7 @@ internal sealed class InProcessInvoker(IInProcessMember member, Func<TimeSpan> t
     /// Where an attempt before may have been the one that the key got its ids for, they count as this call's own.
     /// </summary>
     private static CommandResult AdjustResultForRetries(CallState call, in CommandResult result) =>
-        call.IsOutcomeUnknown ? result with { IsReplayedByKey = false } : result;
+        call.IsOutcomeUnknown ? result with { IsReplayedByIdempotencyKey = false } : result;
 
     private static void ThrowIfRejected(in CommandResult result, Command command)
     {

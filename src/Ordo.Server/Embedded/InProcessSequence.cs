@@ -17,7 +17,11 @@ internal sealed class InProcessSequence(InProcessInvoker invoker, string name, b
         var command = CreateNextIdsCommand(1, idempotencyKey);
         return OrdoClientTelemetry.IsEnabled
             ? GetFirstIdAsync(AllocateWithTelemetryAsync(command, cancellationToken))
-            : invoker.SubmitNextOrPublishAsync(command, static (in result) => result.FirstValue, cancellationToken);
+            : invoker.SubmitNextOrPublishAsync(
+                command,
+                static (in result) => result.FirstIdOrOffset,
+                cancellationToken
+            );
     }
 
     public ValueTask<IdRange> NextAsync(
@@ -60,7 +64,9 @@ internal sealed class InProcessSequence(InProcessInvoker invoker, string name, b
         ClientLimits.CheckIdempotencyKey(idempotencyKey);
         var command = new IssueNumbersCommand(name, date, count, idempotencyKey);
         return OrdoClientTelemetry.IsEnabled
-            ? OrdoClientTelemetry.MeasureAsync(name, count, () => AllocateIdsAsync(command, cancellationToken))
+            ? OrdoClientTelemetry.MeasureNextIdCallAsync(name, count, () =>
+                AllocateIdsAsync(command, cancellationToken)
+            )
             : AllocateIdsAsync(command, cancellationToken);
     }
 
@@ -129,7 +135,7 @@ internal sealed class InProcessSequence(InProcessInvoker invoker, string name, b
         ClientLimits.CheckIdempotencyKey(idempotencyKey);
         var found = await invoker.ReadStateAsync(
             state =>
-                state.Sequences.TryGetIdempotencyKeyInfo(name, idempotencyKey, state.TimeMs, out var keyInfo)
+                state.Sequences.TryGetIdempotencyKeyInfo(name, idempotencyKey, state.ClusterTimeMs, out var keyInfo)
                     ? keyInfo
                     : (IdempotencyKeyInfo?)null,
             readLevel,
@@ -160,7 +166,7 @@ internal sealed class InProcessSequence(InProcessInvoker invoker, string name, b
 
     /// <summary>The same, seen by the meter and the traces of the client library.</summary>
     private ValueTask<IdRange> AllocateWithTelemetryAsync(NextIdsCommand command, CancellationToken cancellation) =>
-        OrdoClientTelemetry.MeasureAsync(name, command.Count, () => AllocateIdsAsync(command, cancellation));
+        OrdoClientTelemetry.MeasureNextIdCallAsync(name, command.Count, () => AllocateIdsAsync(command, cancellation));
 
     /// <summary>What a remote member would refuse, this one does as well.</summary>
     private Task<CommandResult> ValidateAndExecuteAsync(

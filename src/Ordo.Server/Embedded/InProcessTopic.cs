@@ -24,7 +24,7 @@ internal sealed class InProcessTopic(InProcessInvoker invoker, string name, bool
         ClientLimits.CheckMessage(data, contentType);
         return invoker.SubmitNextOrPublishAsync(
             CreatePublishCommand([CopyMessage(data, contentType)], idempotencyKey),
-            static (in result) => result.FirstValue,
+            static (in result) => result.FirstIdOrOffset,
             cancellationToken
         );
     }
@@ -62,7 +62,7 @@ internal sealed class InProcessTopic(InProcessInvoker invoker, string name, bool
                     message.Offset,
                     message.Data,
                     message.ContentType,
-                    DateTimeOffset.FromUnixTimeMilliseconds(message.TimeMs),
+                    DateTimeOffset.FromUnixTimeMilliseconds(message.PublishedAtMs),
                     page.TopicId
                 )
                 {

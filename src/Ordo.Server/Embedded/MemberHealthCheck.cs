@@ -11,7 +11,7 @@ internal sealed class MemberHealthCheck(EmbeddedMember member, IOrdoClient? clie
         CancellationToken cancellationToken = default
     )
     {
-        var reason = member.Host is { } host
+        var reason = member.MemberHost is { } host
             ? await ReadinessCheck.GetNotReadyReasonAsync(host).WaitAsync(cancellationToken)
             : "The member in this process is not started.";
         var memberResult = reason is null

@@ -30,7 +30,7 @@ internal sealed class ClusterService(MemberHost host, int selfId, TimeSpan deadl
             ? new TransferLeaderReply { Leader = (uint)leader! }
             : throw new GrpcError(
                 new Status(leader is null ? StatusCode.Unavailable : StatusCode.Aborted, problem.Detail),
-                problem.Code
+                problem.ErrorCode
             ).ToException();
     }
 
@@ -78,7 +78,7 @@ internal sealed class ClusterService(MemberHost host, int selfId, TimeSpan deadl
         var cluster = await host.GetClusterStatusAsync();
         return new DescribeReply
         {
-            Leader = (uint)(cluster.Leader ?? 0),
+            Leader = (uint)(cluster.LeaderId ?? 0),
             Term = cluster.Term,
             ResponderId = (uint)selfId,
             ClusterId = cluster.Id?.ToString() ?? "",
@@ -88,9 +88,9 @@ internal sealed class ClusterService(MemberHost host, int selfId, TimeSpan deadl
                 {
                     Id = (uint)member.Id,
                     Role = member.Role,
-                    Voter = member.Voter,
-                    Applied = member.Applied,
-                    Address = member.Address,
+                    Voter = member.IsVoter,
+                    Applied = member.AppliedIndex,
+                    Address = member.ApiAddress,
                 }),
             },
         };

@@ -9,14 +9,17 @@ namespace Ordo.Server.Grpc;
 /// <summary>
 /// Why a call got no result, as gRPC says it: the status, and a word for programs; both are those of the HTTP face.
 /// </summary>
-internal readonly record struct GrpcError(Status Status, string Reason)
+internal readonly record struct GrpcError(Status Status, string ReasonCode)
 {
-    private const string ReasonTrailer = "ordo-reason";
+    private const string ReasonTrailerName = "ordo-reason";
 
     public static GrpcError From(in CommandResult result, Command command)
     {
         var problem = CommandProblemFactory.FromResult(result, command);
-        return new GrpcError(new Status(ToStatusCode(result.Status, problem.Status), problem.Detail), problem.Code);
+        return new GrpcError(
+            new Status(ToStatusCode(result.Status, problem.StatusCode), problem.Detail),
+            problem.ErrorCode
+        );
     }
 
     /// <summary>Not done is UNAVAILABLE, unknown is DEADLINE_EXCEEDED (PROMISES 15).</summary>
@@ -35,7 +38,7 @@ internal readonly record struct GrpcError(Status Status, string Reason)
     public static GrpcError From(in HttpProblem problem) =>
         new(
             new Status(
-                problem.Status switch
+                problem.StatusCode switch
                 {
                     StatusCodes.Status401Unauthorized => StatusCode.Unauthenticated,
                     StatusCodes.Status403Forbidden => StatusCode.PermissionDenied,
@@ -43,7 +46,7 @@ internal readonly record struct GrpcError(Status Status, string Reason)
                 },
                 problem.Detail
             ),
-            problem.Code
+            problem.ErrorCode
         );
 
     public static GrpcError MemberStopping =>
@@ -58,7 +61,7 @@ internal readonly record struct GrpcError(Status Status, string Reason)
         }
 
         var problem = CommandProblemFactory.OffsetOutOfRange(page, topic);
-        return new GrpcError(new Status(StatusCode.OutOfRange, problem.Detail), problem.Code)
+        return new GrpcError(new Status(StatusCode.OutOfRange, problem.Detail), problem.ErrorCode)
         {
             ExtraTrailers = new Metadata
             {
@@ -81,7 +84,7 @@ internal readonly record struct GrpcError(Status Status, string Reason)
     public RpcException ToException()
     {
         var trailers = ExtraTrailers ?? [];
-        trailers.Add(ReasonTrailer, Reason);
+        trailers.Add(ReasonTrailerName, ReasonCode);
         return new RpcException(Status, trailers);
     }
 

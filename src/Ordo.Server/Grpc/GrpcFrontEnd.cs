@@ -15,7 +15,7 @@ internal sealed class GrpcFrontEnd(MemberHost host, TimeSpan deadline)
 {
     public const int MaxPageSize = 1000; // Also when nothing is said.
 
-    public MemberHost Host => host;
+    public MemberHost MemberHost => host;
 
     public static void ThrowIfInvalid(string? error)
     {

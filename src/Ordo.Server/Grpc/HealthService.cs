@@ -48,7 +48,7 @@ internal sealed class HealthService(MemberHost host, CancellationToken stopping)
                 );
             }
 
-            await Task.Delay(host.ElectionTimeout, linkedSource.Token)
+            await Task.Delay(host.ElectionTimeoutMax, linkedSource.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

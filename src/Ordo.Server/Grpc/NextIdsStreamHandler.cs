@@ -53,7 +53,7 @@ internal sealed class NextIdsStreamHandler(
     )
     {
         using var stopRegistration = stopping.UnsafeRegister(
-            static stream => ((NextIdsStreamHandler)stream!).StopAccepting(),
+            static stream => ((NextIdsStreamHandler)stream!).StopAcceptingRequests(),
             this
         );
         using var sendCancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -112,11 +112,11 @@ internal sealed class NextIdsStreamHandler(
             }
         }
 
-        StopAccepting();
+        StopAcceptingRequests();
     }
 
     /// <summary>Nothing more is taken; the stream ends once all that was has its answer.</summary>
-    private void StopAccepting()
+    private void StopAcceptingRequests()
     {
         lock (_lock)
         {
@@ -250,16 +250,16 @@ internal sealed class NextIdsStreamHandler(
             var reply = new NextItemReply
             {
                 Number = number,
-                First = result.FirstValue,
-                Last = result.LastValue,
+                First = result.FirstIdOrOffset,
+                Last = result.LastIdOrOffset,
                 Step = result.SequenceStep,
-                KeyExpiresMs = result.KeyExpiresAtMs,
-                Replayed = result.IsReplayedByKey,
+                KeyExpiresMs = result.IdempotencyKeyExpiresAtMs,
+                Replayed = result.IsReplayedByIdempotencyKey,
             };
             if (result.NumberTemplate is { } form)
             {
-                reply.Text = form.FormatRangeAsLines(result.FirstValue, result.LastValue);
-                reply.Date = form.DateText;
+                reply.Text = form.FormatRangeAsLines(result.FirstIdOrOffset, result.LastIdOrOffset);
+                reply.Date = form.DocumentDateText;
             }
 
             stream.EnqueueReply(reply);
@@ -274,7 +274,7 @@ internal sealed class NextIdsStreamHandler(
                     Number = number,
                     Code = (int)problem.Status.StatusCode,
                     Detail = problem.Status.Detail,
-                    Reason = problem.Reason,
+                    Reason = problem.ReasonCode,
                 }
             );
     }

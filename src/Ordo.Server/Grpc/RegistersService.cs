@@ -57,6 +57,6 @@ internal sealed class RegistersService(GrpcFrontEnd frontEnd) : Registers.Regist
             request.Session,
             context
         );
-        return new VoidReply { Number = result.NumberTemplate!.Format(result.FirstValue) };
+        return new VoidReply { Number = result.NumberTemplate!.Format(result.FirstIdOrOffset) };
     }
 }

@@ -21,7 +21,7 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
         ServerCallContext context
     ) =>
         new NextIdsStreamHandler(
-            frontEnd.Host,
+            frontEnd.MemberHost,
             Caller.FromHttpContext(context.GetHttpContext()),
             deadline,
             stopping
@@ -104,7 +104,15 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
         var (found, key) = await frontEnd.ReadStateAsync(
             request.Name,
             state =>
-                (state.Sequences.TryGetIdempotencyKeyInfo(request.Name, request.Key, state.TimeMs, out var info), info),
+                (
+                    state.Sequences.TryGetIdempotencyKeyInfo(
+                        request.Name,
+                        request.Key,
+                        state.ClusterTimeMs,
+                        out var info
+                    ),
+                    info
+                ),
             request.Level,
             context,
             SequenceName.Validate(request.Name) ?? IdempotencyKeyRules.Validate(request.Key)
@@ -117,11 +125,11 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
                 ? ToDto(
                     new CommandResult
                     {
-                        FirstValue = key.FirstId,
-                        LastValue = key.LastId,
+                        FirstIdOrOffset = key.FirstId,
+                        LastIdOrOffset = key.LastId,
                         SequenceStep = key.Step,
-                        KeyExpiresAtMs = key.ExpiresAtMs,
-                        IsReplayedByKey = true,
+                        IdempotencyKeyExpiresAtMs = key.ExpiresAtMs,
+                        IsReplayedByIdempotencyKey = true,
                         NumberTemplate = key.NumberTemplate,
                     }
                 )
@@ -147,21 +155,21 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
         new()
         {
             Status = CommandStatus.NumberVoided,
-            FirstValue = key.FirstId,
-            LastValue = key.LastId,
+            FirstIdOrOffset = key.FirstId,
+            LastIdOrOffset = key.LastId,
             NumberTemplate = key.NumberTemplate,
         };
 
     internal static NextReply ToDto(CommandResult result) =>
         new()
         {
-            First = result.FirstValue,
-            Last = result.LastValue,
+            First = result.FirstIdOrOffset,
+            Last = result.LastIdOrOffset,
             Step = result.SequenceStep,
-            KeyExpiresMs = result.KeyExpiresAtMs,
-            Replayed = result.IsReplayedByKey,
-            Text = result.NumberTemplate?.FormatRangeAsLines(result.FirstValue, result.LastValue) ?? "",
-            Date = result.NumberTemplate?.DateText ?? "",
+            KeyExpiresMs = result.IdempotencyKeyExpiresAtMs,
+            Replayed = result.IsReplayedByIdempotencyKey,
+            Text = result.NumberTemplate?.FormatRangeAsLines(result.FirstIdOrOffset, result.LastIdOrOffset) ?? "",
+            Date = result.NumberTemplate?.DocumentDateText ?? "",
         };
 
     internal static Sequence ToDto(string name, in CommandResult result) =>
@@ -170,8 +178,8 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
             Name = name,
             Start = result.SequenceStart,
             Step = result.SequenceStep,
-            Last = result.LastValue,
-            KeyRetentionMs = result.KeyRetentionMs,
+            Last = result.LastIdOrOffset,
+            KeyRetentionMs = result.IdempotencyKeyRetentionMs,
             Existed = result.AlreadyExisted,
         };
 
@@ -182,6 +190,6 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
             Start = sequence.Start,
             Step = sequence.Step,
             Last = sequence.LastId,
-            KeyRetentionMs = sequence.KeyRetentionMs,
+            KeyRetentionMs = sequence.IdempotencyKeyRetentionMs,
         };
 }

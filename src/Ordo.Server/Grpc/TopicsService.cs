@@ -29,10 +29,10 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
         var result = await frontEnd.SubmitCommandAsync(command, request.Session, context);
         return new PublishReply
         {
-            First = result.FirstValue,
-            Last = result.LastValue,
-            KeyExpiresMs = result.KeyExpiresAtMs,
-            Replayed = result.IsReplayedByKey,
+            First = result.FirstIdOrOffset,
+            Last = result.LastIdOrOffset,
+            KeyExpiresMs = result.IdempotencyKeyExpiresAtMs,
+            Replayed = result.IsReplayedByIdempotencyKey,
         };
     }
 
@@ -55,7 +55,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
         );
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, stopping);
         var reader = new TopicReader(
-            frontEnd.Host,
+            frontEnd.MemberHost,
             request.Topic,
             new TopicCursor(request.TopicId, request.Next),
             frontEnd.GetTimeout(context)
@@ -215,7 +215,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
         new()
         {
             Offset = message.Offset,
-            TimeMs = message.TimeMs,
+            TimeMs = message.PublishedAtMs,
             Type = message.ContentType,
             Data = UnsafeByteOperations.UnsafeWrap(message.Data), // The state never writes there again.
             Skipped = message.IsSkipped,
@@ -228,7 +228,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
             Id = topic.Id,
             First = topic.FirstOffset,
             Last = topic.LastOffset,
-            Bytes = topic.Bytes,
+            Bytes = topic.SizeBytes,
             Retention = new Protocol.V1.TopicRetention
             {
                 MaxMessages = topic.Retention.MaxMessages,
@@ -237,7 +237,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
                 RequireCheckpoint = topic.Retention.RequireCheckpoint,
             },
             Checkpoint = topic.CheckpointOffset,
-            Consumers = { topic.Consumers.ToDictionary() },
+            Consumers = { topic.NextOffsetByConsumer.ToDictionary() },
         };
 
     private static async Task SendPagesAsync(
@@ -250,7 +250,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
         while (true)
         {
             var page = await ReadPageAsync(reader, cancellation);
-            await GrpcFrontEnd.RequirePermissionAsync(Permission.Read, reader.Topic, context); // It may have been taken since.
+            await GrpcFrontEnd.RequirePermissionAsync(Permission.Read, reader.TopicName, context); // It may have been taken since.
             var frame = new MessageFrame { TopicId = page.TopicId };
             foreach (var message in page.Messages)
             {
@@ -272,7 +272,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
         GrpcFrontEnd.ThrowIfFailed(outcome.Failure);
         return outcome.Value!.Kind == TopicPageKind.Messages
             ? outcome.Value
-            : throw GrpcError.From(outcome.Value, reader.Topic).ToException();
+            : throw GrpcError.From(outcome.Value, reader.TopicName).ToException();
     }
 
     private async Task<Topic> GetTopicAsync(string name, ReadLevel level, ServerCallContext context) =>

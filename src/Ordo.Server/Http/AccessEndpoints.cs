@@ -41,7 +41,7 @@ internal sealed class AccessEndpoints(HttpFrontEnd frontEnd)
                 "setUser",
                 "Gives a user rights instead of those it had. The first user must be an admin on everything.",
                 name,
-                ApiDocs.SessionParameters(),
+                ApiDocs.SessionHeaderParameters(),
                 ApiDocs.DescribeRequestBody(OpenApiSchemas.SetUserRequest),
                 ApiDocs.DescribeResponse(200, "It holds for every member.", OpenApiSchemas.User),
                 ApiDocs.ProblemResponses(400, 409, 413, 415, 503, 504)
@@ -55,7 +55,7 @@ internal sealed class AccessEndpoints(HttpFrontEnd frontEnd)
                 "removeUser",
                 "Takes all rights from a user.",
                 name,
-                ApiDocs.SessionParameters(),
+                ApiDocs.SessionHeaderParameters(),
                 ApiDocs.DescribeResponse(204, "It was removed."),
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
             );
@@ -63,7 +63,7 @@ internal sealed class AccessEndpoints(HttpFrontEnd frontEnd)
 
     private async Task ListUsersAsync(HttpContext context)
     {
-        if (await frontEnd.ReadStateAsync(context, state => state.Access.Users) is { } users)
+        if (await frontEnd.ReadStateAsync(context, state => state.AccessControl.Users) is { } users)
         {
             JsonResponse.Write(context.Response, writer =>
             {
@@ -86,7 +86,7 @@ internal sealed class AccessEndpoints(HttpFrontEnd frontEnd)
         if (await frontEnd.SubmitCommandAsync<SetAccessCommand>(context, name, TryReadBody) is not null)
         {
             // This is not an authorized read, because an admin may just have replaced the token of this request.
-            var user = frontEnd.Host.Users.FirstOrDefault(user => user.Name == name)
+            var user = frontEnd.MemberHost.Users.FirstOrDefault(user => user.Name == name)
                 ?? new AccessUser(name, default, []);
             JsonResponse.Write(context.Response, writer => WriteUser(writer, user));
         }

@@ -34,7 +34,7 @@ internal sealed class BackupEndpoint(HttpFrontEnd frontEnd)
                     200,
                     "The backup. Its last four bytes are a checksum of all before them, so that one that is cut off is known.",
                     ContentType,
-                    OpenApiSchemas.Bytes
+                    OpenApiSchemas.BinaryBody
                 ),
                 ApiDocs.ProblemResponses(400, 503)
             );
@@ -46,7 +46,7 @@ internal sealed class BackupEndpoint(HttpFrontEnd frontEnd)
             return;
         }
 
-        var clusterId = frontEnd.Host.ClusterId;
+        var clusterId = frontEnd.MemberHost.ClusterId;
         context.Response.ContentType = ContentType;
 
         // The image is written by one call, which waits for the reader: on a thread of its own, not one of the pool.

@@ -30,7 +30,7 @@ internal sealed class CheckpointEndpoints(HttpFrontEnd frontEnd)
                     + $"covers, and {CursorHeader} has the cursor at which to continue reading.",
                 name,
                 ApiDocs.ReadLevelParameter(),
-                ApiDocs.DescribeResponse(200, "The bytes.", ContentType, OpenApiSchemas.Bytes),
+                ApiDocs.DescribeResponse(200, "The bytes.", ContentType, OpenApiSchemas.BinaryBody),
                 ApiDocs.ProblemResponses(400, 404, 503)
             );
         routes
@@ -49,7 +49,7 @@ internal sealed class CheckpointEndpoints(HttpFrontEnd frontEnd)
                     "Required. The cursor after the last message that the checkpoint covers, or that message's offset. "
                         + "With a cursor, the checkpoint is rejected if the topic was recreated or restored."
                 ),
-                ApiDocs.DescribeRequestBody(ContentType, OpenApiSchemas.Bytes),
+                ApiDocs.DescribeRequestBody(ContentType, OpenApiSchemas.BinaryBody),
                 ApiDocs.DescribeResponse(204, "It was saved."),
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 503, 504)
             );
@@ -136,10 +136,10 @@ internal sealed class CheckpointEndpoints(HttpFrontEnd frontEnd)
         }
 
         var upload = new CheckpointUpload(
-            frontEnd.Host,
+            frontEnd.MemberHost,
             Caller.FromHttpContext(context).Principal,
             name,
-            frontEnd.RequestDeadline
+            frontEnd.RequestTimeout
         );
         var outcome = await upload.AppendAsync(default); // Good as long as nothing went wrong; an empty checkpoint is one too.
         if (

@@ -24,10 +24,10 @@ internal sealed class ClusterStatusEndpoint(HttpFrontEnd frontEnd)
 
     private async Task HandleAsync(HttpContext context)
     {
-        var cluster = await frontEnd.Host.GetClusterStatusAsync();
+        var cluster = await frontEnd.MemberHost.GetClusterStatusAsync();
         JsonResponse.Write(context.Response, writer =>
         {
-            if (cluster.Leader is { } leader)
+            if (cluster.LeaderId is { } leader)
             {
                 writer.WriteNumber("leader", leader);
             }
@@ -43,10 +43,10 @@ internal sealed class ClusterStatusEndpoint(HttpFrontEnd frontEnd)
                 writer.WriteStartObject();
                 writer.WriteNumber("id", member.Id);
                 writer.WriteString("role", member.Role);
-                writer.WriteBoolean("voter", member.Voter);
-                writer.WriteNumber("applied", member.Applied);
-                writer.WriteString("address", member.Address);
-                writer.WriteString("version", member.Version);
+                writer.WriteBoolean("voter", member.IsVoter);
+                writer.WriteNumber("applied", member.AppliedIndex);
+                writer.WriteString("address", member.ApiAddress);
+                writer.WriteString("version", member.SoftwareVersion);
                 writer.WriteEndObject();
             }
 

@@ -19,14 +19,14 @@ internal static class CommandProblemFactory
                         or SealCheckpointCommand { TopicId: not 0 } => new(
                 StatusCodes.Status404NotFound,
                 "topic-not-found",
-                $"The cursor belongs to a topic '{((TopicCommand)command).Topic}' that was since removed, recreated or "
+                $"The cursor belongs to a topic '{((TopicCommand)command).TopicName}' that was since removed, recreated or "
                     + "restored. Read the topic again to get a current cursor."
             ),
-            CommandStatus.NotFound when command is TopicCommand topic => UnknownTopic(topic.Topic),
+            CommandStatus.NotFound when command is TopicCommand topic => UnknownTopic(topic.TopicName),
             CommandStatus.NotFound when command is SetAccessCommand set => new(
                 StatusCodes.Status404NotFound,
                 "user-not-found",
-                $"There is no user '{set.Name}'."
+                $"There is no user '{set.UserName}'."
             ),
             CommandStatus.NoAdminRemaining => Conflict(
                 "last-admin",
@@ -44,7 +44,7 @@ internal static class CommandProblemFactory
             CommandStatus.NotFound => UnknownSequence(GetResourceName(command)),
             CommandStatus.SequenceRemoved => Conflict(
                 "sequence-removed",
-                $"The sequence '{GetResourceName(command)}' was removed. Create it to take ids again{FormatResumeHint(result.FirstValue)}."
+                $"The sequence '{GetResourceName(command)}' was removed. Create it to take ids again{FormatResumeHint(result.FirstIdOrOffset)}."
             ),
             CommandStatus.SequenceExhausted when command is ReleaseFenceCommand => Conflict(
                 "exhausted",
@@ -60,14 +60,14 @@ internal static class CommandProblemFactory
                 "configuration-mismatch",
                 $"'{release.Name}' has issued numbers. State the last one with 'ordo seq release --above {release.Name}=NUMBER'."
             ),
-            CommandStatus.FencedAfterRestore => Conflict("fenced-after-restore", DescribeFence(result, command)),
+            CommandStatus.FencedAfterRestore => Conflict("fenced-after-restore", DescribeRestoreFence(result, command)),
             CommandStatus.ConfigurationMismatch when command is TopicCommand topic => Conflict(
                 "configuration-mismatch",
-                $"The topic '{topic.Topic}' exists with other limits. Change them, or leave them out."
+                $"The topic '{topic.TopicName}' exists with other limits. Change them, or leave them out."
             ),
             CommandStatus.ConfigurationMismatch when command is CreateRegisterCommand create => Conflict(
                 "configuration-mismatch",
-                $"The sequence '{create.Name}' exists with another format, period, start or key retention; see 'ordo seq show {create.Name}'."
+                $"The sequence '{create.RegisterName}' exists with another format, period, start or key retention; see 'ordo seq show {create.RegisterName}'."
             ),
             CommandStatus.ConfigurationMismatch when result.NumberTemplate is { } form => Conflict(
                 "configuration-mismatch",
@@ -75,7 +75,7 @@ internal static class CommandProblemFactory
             ),
             CommandStatus.ConfigurationMismatch => Conflict(
                 "configuration-mismatch",
-                $"The sequence '{GetResourceName(command)}' exists with start {result.SequenceStart}, step {result.SequenceStep} and a key retention of {result.KeyRetentionMs} ms."
+                $"The sequence '{GetResourceName(command)}' exists with start {result.SequenceStart}, step {result.SequenceStep} and a key retention of {result.IdempotencyKeyRetentionMs} ms."
             ),
             CommandStatus.SequenceExhausted when command is NextIdsCommand next => SequenceExhausted(
                 next,
@@ -142,13 +142,13 @@ internal static class CommandProblemFactory
             CommandStatus.MessageNotFound when command is SetConsumerOffsetCommand { NextOffset: > 0 } beyond => new(
                 StatusCodes.Status404NotFound,
                 "message-not-found",
-                $"Offset {beyond.NextOffset} is beyond the end of the topic '{beyond.Topic}'. Move the consumer no further "
+                $"Offset {beyond.NextOffset} is beyond the end of the topic '{beyond.TopicName}'. Move the consumer no further "
                     + "than the offset that the next message will get."
             ),
             CommandStatus.MessageNotFound when command is SetConsumerOffsetCommand move => new(
                 StatusCodes.Status404NotFound,
                 "consumer-not-found",
-                $"The topic '{move.Topic}' has no reader '{move.Consumer}'."
+                $"The topic '{move.TopicName}' has no reader '{move.ConsumerName}'."
             ),
             CommandStatus.MessageNotFound => new(
                 StatusCodes.Status404NotFound,
@@ -198,7 +198,7 @@ internal static class CommandProblemFactory
             ),
             CommandStatus.PeriodClosed => Conflict(
                 "period-closed",
-                $"The period of this date was closed on {UnixTime.ToUtc(result.KeyExpiresAtMs):yyyy-MM-dd}. Date the document in an open one."
+                $"The period of this date was closed on {UnixTime.ToUtc(result.IdempotencyKeyExpiresAtMs):yyyy-MM-dd}. Date the document in an open one."
             ),
             CommandStatus.RegisterQuotaExceeded when command is ReleaseFenceCommand => Conflict(
                 "register-quota-exceeded",
@@ -211,7 +211,7 @@ internal static class CommandProblemFactory
             ),
             CommandStatus.NumberVoided when command is VoidNumberCommand => Conflict(
                 "number-voided",
-                $"{result.NumberTemplate!.Format(result.FirstValue)} is void already, since {UnixTime.ToUtc(result.KeyExpiresAtMs):yyyy-MM-dd}."
+                $"{result.NumberTemplate!.Format(result.FirstIdOrOffset)} is void already, since {UnixTime.ToUtc(result.IdempotencyKeyExpiresAtMs):yyyy-MM-dd}."
             ),
             CommandStatus.NumberVoided => Conflict(
                 "number-voided",
@@ -284,16 +284,16 @@ internal static class CommandProblemFactory
             : HttpProblem.Unavailable(code, $"The cluster's {quota} See 'ordo cluster quotas'.");
     }
 
-    private static string DescribeFence(in CommandResult result, Command command)
+    private static string DescribeRestoreFence(in CommandResult result, Command command)
     {
         var name = GetResourceName(command);
         var cause =
-            $"The cluster was restored from a backup of {DateTimeOffset.FromUnixTimeMilliseconds(result.KeyExpiresAtMs):yyyy-MM-dd HH:mm:ss} UTC. "
+            $"The cluster was restored from a backup of {DateTimeOffset.FromUnixTimeMilliseconds(result.IdempotencyKeyExpiresAtMs):yyyy-MM-dd HH:mm:ss} UTC. "
             + $"It does not know which numbers of '{name}' were issued after that, or which keys were used.";
         if (result.NumberTemplate is { } form)
         {
-            return $"{cause} Find the last number in use in the period of {form.DateText}, and run 'ordo seq release --above {name}=NUMBER' with it as it is printed. "
-                + $"If that period issued nothing after the backup, use {form.Format(Math.Max(result.LastValue, 0))}. For future periods, see --allow-new-periods.";
+            return $"{cause} Find the last number in use in the period of {form.DocumentDateText}, and run 'ordo seq release --above {name}=NUMBER' with it as it is printed. "
+                + $"If that period issued nothing after the backup, use {form.Format(Math.Max(result.LastIdOrOffset, 0))}. For future periods, see --allow-new-periods.";
         }
 
         return command is IssueNumbersCommand
@@ -303,8 +303,8 @@ internal static class CommandProblemFactory
 
     private static string DescribeIssuedNumbers(in CommandResult result) =>
         result.NumberTemplate is not { } form ? "a number that is"
-        : result.LastValue == result.FirstValue ? $"{form.Format(result.FirstValue)}, which is"
-        : $"{form.Format(result.FirstValue)} to {form.Format(result.LastValue)}, some of which are";
+        : result.LastIdOrOffset == result.FirstIdOrOffset ? $"{form.Format(result.FirstIdOrOffset)}, which is"
+        : $"{form.Format(result.FirstIdOrOffset)} to {form.Format(result.LastIdOrOffset)}, some of which are";
 
     /// <summary>
     /// A sequence is at its end; what is left is not told of a repeated answer, as it may be enough by now.
@@ -320,7 +320,7 @@ internal static class CommandProblemFactory
 
     public static HttpProblem OffsetOutOfRange(TopicPage page, string topic)
     {
-        var cause = page.Error switch
+        var cause = page.CursorError switch
         {
             CursorError.TopicIdMismatch =>
                 $"The topic '{topic}' was recreated or restored after this cursor was issued.",

@@ -38,7 +38,7 @@ internal sealed class HealthEndpoints(HttpFrontEnd frontEnd)
 
     private async Task HandleReadinessAsync(HttpContext context)
     {
-        if (await ReadinessCheck.GetNotReadyReasonAsync(frontEnd.Host) is { } reason)
+        if (await ReadinessCheck.GetNotReadyReasonAsync(frontEnd.MemberHost) is { } reason)
         {
             HttpProblem.Unavailable("not-ready", reason).Write(context.Response);
             return;

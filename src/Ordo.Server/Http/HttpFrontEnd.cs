@@ -15,11 +15,11 @@ internal sealed class HttpFrontEnd(MemberHost host, TimeSpan deadline, int maxBo
     private const string ReadLevelHeader = "Ordo-Read"; // Of an answer to a read: at which level it was made.
     private const string ReplayedResponseHeader = "Ordo-Repeated"; // Of an answer that the key had before; a session's repeats stay as they were.
 
-    public MemberHost Host { get; } = host;
+    public MemberHost MemberHost { get; } = host;
 
     public int MaxBodyBytes { get; } = maxBodyBytes;
 
-    public TimeSpan RequestDeadline { get; } = deadline;
+    public TimeSpan RequestTimeout { get; } = deadline;
 
     /// <summary>Has a command ordered; null when there is no good result, and then the problem is written.</summary>
     public async Task<CommandResult?> SubmitCommandAsync(
@@ -30,7 +30,7 @@ internal sealed class HttpFrontEnd(MemberHost host, TimeSpan deadline, int maxBo
         await GetResultOrWriteProblemAsync(
             context,
             command,
-            await Host.SubmitAsync(Caller.FromHttpContext(context).Principal, command, session, RequestDeadline)
+            await MemberHost.SubmitAsync(Caller.FromHttpContext(context).Principal, command, session, RequestTimeout)
         );
 
     /// <summary>The same with the command that the JSON of the request says.</summary>
@@ -94,7 +94,7 @@ internal sealed class HttpFrontEnd(MemberHost host, TimeSpan deadline, int maxBo
             return null;
         }
 
-        if (outcome.Result.IsReplayedByKey)
+        if (outcome.Result.IsReplayedByIdempotencyKey)
         {
             context.Response.Headers[ReplayedResponseHeader] = "true";
         }
@@ -131,7 +131,7 @@ internal sealed class HttpFrontEnd(MemberHost host, TimeSpan deadline, int maxBo
         var name = requirement.GetResourceName(context.Request);
         var (outcome, denial) = await Caller
             .FromHttpContext(context)
-            .ReadStateAndAuthorizeAsync(requirement.Permission, name, read, level == "local", RequestDeadline);
+            .ReadStateAndAuthorizeAsync(requirement.Permission, name, read, level == "local", RequestTimeout);
         denial?.Write(context.Response);
         var value = GetValueOrWriteProblem(context, outcome);
         if (value is not null)
@@ -161,7 +161,7 @@ internal sealed class HttpFrontEnd(MemberHost host, TimeSpan deadline, int maxBo
         where T : class
     {
         // This member's own state is never older than what it read first, at whichever level.
-        var outcome = await Host.ReadAsync(read, local: true, RequestDeadline);
+        var outcome = await MemberHost.ReadAsync(read, local: true, RequestTimeout);
         var name = PermissionRequirement.FromHttpContext(context).GetResourceName(context.Request);
         if (
             outcome.Failure is not null
@@ -178,10 +178,10 @@ internal sealed class HttpFrontEnd(MemberHost host, TimeSpan deadline, int maxBo
     /// <summary>How many ids a sequence can still give, as far as this member knows.</summary>
     private async Task<long?> GetRemainingIdCountAsync(string name)
     {
-        var outcome = await Host.ReadAsync(
+        var outcome = await MemberHost.ReadAsync(
             state => state.Sequences.TryGet(name, out var sequence) ? CountRemainingIds(sequence) : (long?)null,
             local: true,
-            RequestDeadline
+            RequestTimeout
         );
         return outcome.Failure is null ? outcome.Value : null;
     }

@@ -7,7 +7,7 @@ namespace Ordo.Server.Http;
 /// <summary>
 /// Why a request got no result: the status, a word for programs, and one sentence for people that says what to do.
 /// </summary>
-internal readonly record struct HttpProblem(int Status, string Code, string Detail)
+internal readonly record struct HttpProblem(int StatusCode, string ErrorCode, string Detail)
 {
     public const string ContentType = "application/problem+json";
 
@@ -30,13 +30,13 @@ internal readonly record struct HttpProblem(int Status, string Code, string Deta
             return;
         }
 
-        response.StatusCode = Status;
-        if (Status is StatusCodes.Status503ServiceUnavailable or StatusCodes.Status429TooManyRequests)
+        response.StatusCode = StatusCode;
+        if (StatusCode is StatusCodes.Status503ServiceUnavailable or StatusCodes.Status429TooManyRequests)
         {
             response.Headers.RetryAfter = RetryAfterSeconds;
         }
 
-        if (Status == StatusCodes.Status401Unauthorized)
+        if (StatusCode == StatusCodes.Status401Unauthorized)
         {
             response.Headers.WWWAuthenticate = "Bearer";
         }
@@ -45,10 +45,10 @@ internal readonly record struct HttpProblem(int Status, string Code, string Deta
         JsonResponse.Write(response, ContentType, writer =>
         {
             writer.WriteString("type", "about:blank");
-            writer.WriteString("title", ReasonPhrases.GetReasonPhrase(problem.Status));
-            writer.WriteNumber("status", problem.Status);
+            writer.WriteString("title", ReasonPhrases.GetReasonPhrase(problem.StatusCode));
+            writer.WriteNumber("status", problem.StatusCode);
             writer.WriteString("detail", problem.Detail);
-            writer.WriteString("code", problem.Code);
+            writer.WriteString("code", problem.ErrorCode);
             writeExtensions?.Invoke(writer);
         });
     }

@@ -46,9 +46,9 @@ internal sealed class IdempotencyKeyEndpoint(HttpFrontEnd frontEnd)
             return;
         }
 
-        var lookup = await frontEnd.ReadStateAsync(context, state => new KeyLookup(
+        var lookup = await frontEnd.ReadStateAsync(context, state => new IdempotencyKeyLookup(
             state.Sequences.TryGet(name, out _),
-            state.Sequences.TryGetIdempotencyKeyInfo(name, key, state.TimeMs, out var keyInfo),
+            state.Sequences.TryGetIdempotencyKeyInfo(name, key, state.ClusterTimeMs, out var keyInfo),
             keyInfo
         ));
         if (lookup is { HasSequence: false })
@@ -69,16 +69,16 @@ internal sealed class IdempotencyKeyEndpoint(HttpFrontEnd frontEnd)
             {
                 writer.WriteString("name", name);
                 writer.WriteString("key", key);
-                writer.WriteNumber("first", lookup.Key.FirstId);
-                writer.WriteNumber("last", lookup.Key.LastId);
-                if (lookup.Key.NumberTemplate is { } form)
+                writer.WriteNumber("first", lookup.KeyInfo.FirstId);
+                writer.WriteNumber("last", lookup.KeyInfo.LastId);
+                if (lookup.KeyInfo.NumberTemplate is { } form)
                 {
-                    writer.WriteString("text", form.Format(lookup.Key.FirstId));
-                    writer.WriteString("date", form.DateText);
-                    writer.WriteBoolean("void", lookup.Key.IsVoided);
+                    writer.WriteString("text", form.Format(lookup.KeyInfo.FirstId));
+                    writer.WriteString("date", form.DocumentDateText);
+                    writer.WriteBoolean("void", lookup.KeyInfo.IsVoided);
                 }
 
-                writer.WriteString("keyExpires", UnixTime.ToIsoString(lookup.Key.ExpiresAtMs));
+                writer.WriteString("keyExpires", UnixTime.ToIsoString(lookup.KeyInfo.ExpiresAtMs));
             });
         }
     }
@@ -96,5 +96,5 @@ internal sealed class IdempotencyKeyEndpoint(HttpFrontEnd frontEnd)
 
     private static string? UnescapeSlashes(string? key) => key?.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
 
-    private sealed record KeyLookup(bool HasSequence, bool HasKey, IdempotencyKeyInfo Key);
+    private sealed record IdempotencyKeyLookup(bool HasSequence, bool HasKey, IdempotencyKeyInfo KeyInfo);
 }

@@ -8,7 +8,7 @@ internal static class LineMessageSplitter
     public static IReadOnlyList<MessageContent> Split(ReadOnlyMemory<byte> text, string type)
     {
         var messages = new List<MessageContent>();
-        while (!text.IsEmpty && messages.Count <= TopicRules.MaxBatchSize) // One more is refused, however many there are.
+        while (!text.IsEmpty && messages.Count <= TopicRules.MaxMessagesPerPublish) // One more is refused, however many there are.
         {
             var end = text.Span.IndexOf((byte)'\n');
             var line = end < 0 ? text : text[..end];

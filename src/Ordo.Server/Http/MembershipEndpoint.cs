@@ -69,13 +69,17 @@ internal sealed class MembershipEndpoint(HttpFrontEnd frontEnd)
         }
 
         var caller = Caller.FromHttpContext(context);
-        if (await AuthorizeAsync(caller, frontEnd.RequestDeadline) is { } denial)
+        if (await AuthorizeAsync(caller, frontEnd.RequestTimeout) is { } denial)
         {
             denial.Write(context.Response);
             return;
         }
 
-        var (member, failure) = await request.ExecuteAsync(frontEnd.Host, caller.Principal, frontEnd.RequestDeadline);
+        var (member, failure) = await request.ExecuteAsync(
+            frontEnd.MemberHost,
+            caller.Principal,
+            frontEnd.RequestTimeout
+        );
         if (failure is { } failed)
         {
             HttpFrontEnd.ToProblem(failed).Write(context.Response);
@@ -135,6 +139,6 @@ internal sealed class MembershipEndpoint(HttpFrontEnd frontEnd)
         ) =>
             AddressToAdd is { } address
                 ? await host.AddMemberAsync(principal, address, IsLearner, deadline)
-                : (Change!.Member, await host.ChangeMembershipAsync(principal, Change, deadline));
+                : (Change!.MemberNumber, await host.ChangeMembershipAsync(principal, Change, deadline));
     }
 }

@@ -35,15 +35,15 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
                 ApiDocs.QueryParameter(
                     "lines",
                     OpenApiSchemas.BooleanWithDefault(false),
-                    $"Whether each line of the body is a message of its own, {TopicRules.MaxBatchSize} at most; all are published in a row, or none."
+                    $"Whether each line of the body is a message of its own, {TopicRules.MaxMessagesPerPublish} at most; all are published in a row, or none."
                 ),
                 ApiDocs.HeaderParameter(
                     RequestParameterValidator.IdempotencyKeyHeader,
                     OpenApiSchemas.IdempotencyKey,
                     "With a key, the same request is executed once and answered the same until the key expires."
                 ),
-                ApiDocs.SessionParameters(),
-                ApiDocs.DescribeRequestBody("*/*", OpenApiSchemas.Bytes),
+                ApiDocs.SessionHeaderParameters(),
+                ApiDocs.DescribeRequestBody("*/*", OpenApiSchemas.BinaryBody),
                 ApiDocs.DescribeResponse(
                     200,
                     "The offset of the message; of the first one when there are several.",
@@ -73,7 +73,7 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
                 ),
                 ApiDocs.QueryParameter(
                     "wait",
-                    OpenApiSchemas.Text,
+                    OpenApiSchemas.AnyString,
                     "How long to wait when there is no message yet, such as 500ms, 30s or 5m, which is the most."
                 ),
                 ApiDocs.QueryParameter(
@@ -84,7 +84,7 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
                 ApiDocs.ReadLevelParameter(),
                 ApiDocs.HeaderParameter(
                     MessageQuery.LastEventIdHeader,
-                    OpenApiSchemas.Text,
+                    OpenApiSchemas.AnyString,
                     "The id of an event: goes on behind it, whatever from says."
                 ),
                 ApiDocs.DescribeResponse(
@@ -95,7 +95,7 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
                 ApiDocs.DescribeAlternativeContentType(
                     200,
                     MessageEventStream.ContentType,
-                    OpenApiSchemas.Text,
+                    OpenApiSchemas.AnyString,
                     "With Accept: text/event-stream, each message is an event when it comes. When messages are gone, an event offset-out-of-range tells where to go on, and is the last one."
                 ),
                 ApiDocs.ProblemResponses(400, 404, 409, 410, 503, 504)
@@ -109,7 +109,7 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
                 "Has replicas leave out a message that they cannot apply.",
                 name,
                 ApiDocs.PathParameter("offset", OpenApiSchemas.PositiveInteger, "The message."),
-                ApiDocs.SessionParameters(),
+                ApiDocs.SessionHeaderParameters(),
                 ApiDocs.DescribeResponse(204, "Replicas go on behind it."),
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
             );
@@ -138,10 +138,10 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
             JsonResponse.Write(context.Response, writer =>
             {
                 writer.WriteString("name", name);
-                writer.WriteNumber("offset", result.FirstValue);
+                writer.WriteNumber("offset", result.FirstIdOrOffset);
                 if (command.IdempotencyKey is not null)
                 {
-                    writer.WriteString("keyExpires", UnixTime.ToIsoString(result.KeyExpiresAtMs));
+                    writer.WriteString("keyExpires", UnixTime.ToIsoString(result.IdempotencyKeyExpiresAtMs));
                 }
             });
         }
@@ -164,8 +164,8 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
 
         var (create, isLines) = (true, false);
         var invalidParameter =
-            !NextIdsEndpoint.TryParseFlag(request.Query["create"], defaultValue: true, out create) ? "create"
-            : !NextIdsEndpoint.TryParseFlag(request.Query["lines"], defaultValue: false, out isLines) ? "lines"
+            !NextIdsEndpoint.TryParseBoolean(request.Query["create"], defaultValue: true, out create) ? "create"
+            : !NextIdsEndpoint.TryParseBoolean(request.Query["lines"], defaultValue: false, out isLines) ? "lines"
             : null;
         if (invalidParameter is not null)
         {
@@ -211,7 +211,7 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
         )
         {
             var isRemoved = found.Page is { Kind: TopicPageKind.TopicNotFound } && !found.Cursor.IsStartOfAnyTopic;
-            if (MessageEventStream.IsRequested(context) && !isRemoved)
+            if (MessageEventStream.IsEventStreamRequest(context) && !isRemoved)
             {
                 var sendsCursor = found.Page is null && query.StartCursor.TopicId == 0;
                 await _eventStream.SendAsync(context, name, found.Cursor, sendsCursor);
@@ -230,7 +230,9 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
         var mayBeAhead =
             found?.Page
                 is { Kind: TopicPageKind.TopicNotFound }
-                    or { Error: CursorError.TopicIdMismatch or CursorError.BeyondEnd or CursorError.UnknownConsumer }
+                    or {
+                        CursorError: CursorError.TopicIdMismatch or CursorError.BeyondEnd or CursorError.UnknownConsumer
+                    }
             && !query.StartCursor.IsStartOfAnyTopic;
         if (!mayBeAhead || context.Request.Query["read"] != "local")
         {
@@ -238,27 +240,29 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
         }
 
         // The cursor may come from a member that is ahead of this one, so only current state can reject it.
-        var current = await frontEnd.Host.ReadAsync(
+        var current = await frontEnd.MemberHost.ReadAsync(
             state => ReadFirstPage(state, query),
             local: false,
-            frontEnd.RequestDeadline
+            frontEnd.RequestTimeout
         );
         return HttpFrontEnd.GetValueOrWriteProblem(context, current);
     }
 
     private static FirstPageResult ReadFirstPage(OrdoState state, MessageQuery query)
     {
-        var cursor = state.Topics.BindCursorToTopicId(query.Topic, query.StartCursor);
-        var topic = cursor.NextOffset == 0 || query.Consumer is not null ? state.Topics.Find(query.Topic) : null;
+        var cursor = state.Topics.BindCursorToTopicId(query.TopicName, query.StartCursor);
+        var topic =
+            cursor.NextOffset == 0 || query.ConsumerName is not null ? state.Topics.Find(query.TopicName) : null;
         long storedOffset = 0;
         var isNewConsumer =
-            query.Consumer is { } consumer && topic?.Consumers.TryGetValue(consumer, out storedOffset) == false;
+            query.ConsumerName is { } consumer
+            && topic?.NextOffsetByConsumer.TryGetValue(consumer, out storedOffset) == false;
         if (cursor.NextOffset == 0 && topic is not null)
         {
             cursor = new TopicCursor(topic.Id, storedOffset > 0 ? storedOffset : topic.FirstOffset);
         }
 
-        var page = state.Topics.ReadPage(query.Topic, cursor, query.Limit);
+        var page = state.Topics.ReadPage(query.TopicName, cursor, query.MaxMessages);
 
         // A plain offset does not identify its topic, but the consumer does: it is removed together with the topic.
         var wouldSkip =
@@ -268,7 +272,7 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
             page = new TopicPage(TopicPageKind.OffsetOutOfRange, topic!.Id, [])
             {
                 NextCursor = new TopicCursor(topic.Id, topic.FirstOffset),
-                Error = CursorError.UnknownConsumer,
+                CursorError = CursorError.UnknownConsumer,
             };
         }
 
@@ -280,14 +284,14 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
     /// Not that in a topic which is another one now: the reader would never notice what it misses there.
     /// </remarks>
     private async Task<bool> StoreConsumerOffsetAsync(HttpContext context, MessageQuery query, FirstPageResult found) =>
-        query.Consumer is null
+        query.ConsumerName is null
         || (query.StartCursor.NextOffset == 0 && !found.IsNewConsumer)
         || found.Page is { Kind: not TopicPageKind.Messages }
         || await frontEnd.SubmitCommandAsync(
             context,
             new SetConsumerOffsetCommand(
-                query.Topic,
-                query.Consumer,
+                query.TopicName,
+                query.ConsumerName,
                 found.Cursor.NextOffset,
                 TopicId: found.Cursor.TopicId
             ),
@@ -312,11 +316,11 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
         {
             return HttpFrontEnd.GetValueOrWriteProblem(
                 context,
-                await frontEnd.Host.WaitForValueAsync(
-                    query.Topic,
-                    state => state.Topics.ReadPage(query.Topic, cursor, query.Limit),
+                await frontEnd.MemberHost.WaitForValueAsync(
+                    query.TopicName,
+                    state => state.Topics.ReadPage(query.TopicName, cursor, query.MaxMessages),
                     local: true,
-                    frontEnd.RequestDeadline,
+                    frontEnd.RequestTimeout,
                     timeoutSource.Token
                 )
             );

@@ -22,7 +22,7 @@ internal sealed class MessageEventStream(HttpFrontEnd frontEnd, TimeProvider tim
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(15); // What the standard advises for the sake of boxes on the way.
 
     /// <summary>Whether this is a request for an event stream, on an endpoint that has one.</summary>
-    public static bool IsRequested(HttpContext context) =>
+    public static bool IsEventStreamRequest(HttpContext context) =>
         context.GetEndpoint()?.Metadata.GetMetadata<MessageEventStream>() is not null
         && context.Request.Headers.Accept.ToString().Contains(ContentType, StringComparison.OrdinalIgnoreCase);
 
@@ -34,8 +34,8 @@ internal sealed class MessageEventStream(HttpFrontEnd frontEnd, TimeProvider tim
     /// <returns>False if the problem is permanent or the request is not for an event stream.</returns>
     public static bool TryWriteReconnectResponse(HttpResponse response, in HttpProblem problem)
     {
-        var isTemporary = problem.Status is StatusCodes.Status429TooManyRequests or >= 500;
-        if (!isTemporary || !IsRequested(response.HttpContext))
+        var isTemporary = problem.StatusCode is StatusCodes.Status429TooManyRequests or >= 500;
+        if (!isTemporary || !IsEventStreamRequest(response.HttpContext))
         {
             return false;
         }
@@ -68,7 +68,7 @@ internal sealed class MessageEventStream(HttpFrontEnd frontEnd, TimeProvider tim
             Encoding.ASCII.GetBytes($"id: {TopicCursorFormat.Format(from)}\n\n", context.Response.BodyWriter);
         }
 
-        var reader = new TopicReader(frontEnd.Host, topic, from, frontEnd.RequestDeadline, hasRead: true)
+        var reader = new TopicReader(frontEnd.MemberHost, topic, from, frontEnd.RequestTimeout, hasRead: true)
         {
             WaitsForTopicCreation = true,
         };
@@ -107,7 +107,7 @@ internal sealed class MessageEventStream(HttpFrontEnd frontEnd, TimeProvider tim
 
             if (
                 (await next).Value is not { } page
-                || Caller.FromHttpContext(context).CheckPermission(Permission.Read, reader.Topic) is not null
+                || Caller.FromHttpContext(context).CheckPermission(Permission.Read, reader.TopicName) is not null
             )
             {
                 return;

@@ -18,7 +18,7 @@ internal static class MessageJson
     {
         writer.WriteStartObject();
         writer.WriteNumber("offset", message.Offset);
-        writer.WriteString("time", UnixTime.ToIsoString(message.TimeMs));
+        writer.WriteString("time", UnixTime.ToIsoString(message.PublishedAtMs));
         writer.WriteString("type", message.ContentType);
         if (IsTextContentType(message.ContentType) && Utf8.IsValid(message.Data.Span))
         {

@@ -8,13 +8,13 @@ namespace Ordo.Server.Http;
 /// <param name="StartCursor">
 /// Where it goes on; offset 0 for its kept place, or else for the first message that is kept.
 /// </param>
-/// <param name="Consumer">The name under which its place is kept; null for none.</param>
+/// <param name="ConsumerName">The name under which its place is kept; null for none.</param>
 /// <param name="WaitTimeout">How long it waits for a message that is not there yet.</param>
 internal sealed record MessageQuery(
-    string Topic,
+    string TopicName,
     TopicCursor StartCursor,
-    string? Consumer,
-    int Limit,
+    string? ConsumerName,
+    int MaxMessages,
     TimeSpan WaitTimeout
 )
 {

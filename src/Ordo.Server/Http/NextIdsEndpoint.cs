@@ -44,7 +44,7 @@ internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
                     OpenApiSchemas.IdempotencyKey,
                     "With a key, the same request is executed once and answered the same until the key expires."
                 ),
-                ApiDocs.SessionParameters(),
+                ApiDocs.SessionHeaderParameters(),
                 ApiDocs.DescribeRequestBody(OpenApiSchemas.NextIdsRequest),
                 ApiDocs.DescribeResponse(
                     200,
@@ -72,7 +72,7 @@ internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
         {
             if (result.NumberTemplate is { } form)
             {
-                WriteFormattedNumbers(context.Response, ((IssueNumbersCommand)command).Name, result, form);
+                WriteFormattedNumbers(context.Response, ((IssueNumbersCommand)command).RegisterName, result, form);
             }
             else
             {
@@ -138,7 +138,7 @@ internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
             return false;
         }
 
-        if (!TryParseFlag(createValues, defaultValue: true, out var create))
+        if (!TryParseBoolean(createValues, defaultValue: true, out var create))
         {
             problem = HttpProblem.Invalid($"create is {InputText.Quote(createValues)}; allowed: true or false.");
             return false;
@@ -187,7 +187,7 @@ internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
             );
     }
 
-    internal static bool TryParseFlag(StringValues text, bool defaultValue, out bool flag)
+    internal static bool TryParseBoolean(StringValues text, bool defaultValue, out bool flag)
     {
         flag = text.Count == 0 ? defaultValue : text == "true";
         return text.Count == 0 || text == "true" || text == "false";
@@ -201,13 +201,13 @@ internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
     ) => JsonResponse.Write(response, writer =>
         {
             writer.WriteString("name", name);
-            writer.WriteNumber("first", result.FirstValue);
-            writer.WriteNumber("last", result.LastValue);
-            writer.WriteString("text", form.Format(result.FirstValue));
-            if (result.LastValue > result.FirstValue)
+            writer.WriteNumber("first", result.FirstIdOrOffset);
+            writer.WriteNumber("last", result.LastIdOrOffset);
+            writer.WriteString("text", form.Format(result.FirstIdOrOffset));
+            if (result.LastIdOrOffset > result.FirstIdOrOffset)
             {
                 writer.WriteStartArray("texts");
-                foreach (var text in form.FormatRange(result.FirstValue, result.LastValue))
+                foreach (var text in form.FormatRange(result.FirstIdOrOffset, result.LastIdOrOffset))
                 {
                     writer.WriteStringValue(text);
                 }
@@ -215,10 +215,10 @@ internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
                 writer.WriteEndArray();
             }
 
-            writer.WriteString("date", form.DateText);
-            if (result.KeyExpiresAtMs > 0)
+            writer.WriteString("date", form.DocumentDateText);
+            if (result.IdempotencyKeyExpiresAtMs > 0)
             {
-                writer.WriteString("keyExpires", UnixTime.ToIsoString(result.KeyExpiresAtMs));
+                writer.WriteString("keyExpires", UnixTime.ToIsoString(result.IdempotencyKeyExpiresAtMs));
             }
         });
 
@@ -227,11 +227,15 @@ internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
         var bytes = response.BodyWriter.GetSpan(MaxResponseBytes);
         var position = WriteBytes(bytes, 0, "{\"name\":\""u8);
         position += Encoding.ASCII.GetBytes(command.Name, bytes[position..]);
-        position = WriteNumber(bytes, WriteBytes(bytes, position, "\",\"first\":"u8), result.FirstValue);
-        position = WriteNumber(bytes, WriteBytes(bytes, position, ",\"last\":"u8), result.LastValue);
+        position = WriteNumber(bytes, WriteBytes(bytes, position, "\",\"first\":"u8), result.FirstIdOrOffset);
+        position = WriteNumber(bytes, WriteBytes(bytes, position, ",\"last\":"u8), result.LastIdOrOffset);
         if (command.IdempotencyKey is not null)
         {
-            position = WriteTime(bytes, WriteBytes(bytes, position, ",\"keyExpires\":\""u8), result.KeyExpiresAtMs);
+            position = WriteTime(
+                bytes,
+                WriteBytes(bytes, position, ",\"keyExpires\":\""u8),
+                result.IdempotencyKeyExpiresAtMs
+            );
             position = WriteBytes(bytes, position, "\""u8);
         }
 

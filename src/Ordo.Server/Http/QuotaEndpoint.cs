@@ -11,8 +11,8 @@ namespace Ordo.Server.Http;
 /// <summary><c>GET /v1/cluster/quotas</c>: what the cluster and each user have used of their quotas.</summary>
 internal sealed class QuotaEndpoint(HttpFrontEnd frontEnd)
 {
-    /// <param name="User">Null for the whole cluster.</param>
-    private sealed record QuotaRow(string? User, QuotaResource Resource, QuotaUsage Used, QuotaUsage Limit);
+    /// <param name="UserName">Null for the whole cluster.</param>
+    private sealed record QuotaRow(string? UserName, QuotaResource Resource, QuotaUsage Used, QuotaUsage Limit);
 
     public void Map(IEndpointRouteBuilder routes) =>
         routes
@@ -43,7 +43,7 @@ internal sealed class QuotaEndpoint(HttpFrontEnd frontEnd)
             quotas.GetLimit(resource)
         ));
         var users =
-            from user in state.Access.Users
+            from user in state.AccessControl.Users
             from resource in resources
             let used = quotas.GetUsage(resource, user)
             where used != default
@@ -54,7 +54,7 @@ internal sealed class QuotaEndpoint(HttpFrontEnd frontEnd)
     private static void WriteRow(Utf8JsonWriter writer, QuotaRow row)
     {
         writer.WriteStartObject();
-        writer.WriteString("user", row.User);
+        writer.WriteString("user", row.UserName);
         writer.WriteString("resource", row.Resource.ToString().ToLowerInvariant());
         writer.WriteNumber("count", row.Used.Count);
         writer.WriteNumber("maxCount", row.Limit.Count);

@@ -36,12 +36,12 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
                 "readRegister",
                 "Every number with its date, time and key, and whether it is void and why; all as they were at one position.",
                 name,
-                ApiDocs.QueryParameter("period", OpenApiSchemas.Text, "Only those of one period, such as 2026."),
-                ApiDocs.QueryParameter("from", OpenApiSchemas.Text, "From this id on, or from this date on."),
-                ApiDocs.QueryParameter("to", OpenApiSchemas.Text, "Up to this id, or to this date."),
+                ApiDocs.QueryParameter("period", OpenApiSchemas.AnyString, "Only those of one period, such as 2026."),
+                ApiDocs.QueryParameter("from", OpenApiSchemas.AnyString, "From this id on, or from this date on."),
+                ApiDocs.QueryParameter("to", OpenApiSchemas.AnyString, "Up to this id, or to this date."),
                 ApiDocs.QueryParameter(
                     "number",
-                    OpenApiSchemas.Text,
+                    OpenApiSchemas.AnyString,
                     "Only this one: as it is printed, or its id where only one period has given it."
                 ),
                 ApiDocs.ReadLevelParameter(),
@@ -53,7 +53,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
                 ApiDocs.DescribeAlternativeContentType(
                     200,
                     CsvContentType,
-                    OpenApiSchemas.Text,
+                    OpenApiSchemas.AnyString,
                     "As text/csv: a line each, below one with the names of the columns."
                 ),
                 ApiDocs.ProblemResponses(400, 404, 409, 503)
@@ -67,7 +67,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
                 "voidNumber",
                 "Marks a number that never became a document. It is never given again, not to its key either.",
                 name,
-                ApiDocs.SessionParameters(),
+                ApiDocs.SessionHeaderParameters(),
                 ApiDocs.DescribeRequestBody(OpenApiSchemas.VoidNumberRequest),
                 ApiDocs.DescribeResponse(200, "The number is void.", OpenApiSchemas.VoidNumberResponse),
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
@@ -80,8 +80,8 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
                 "closePeriod",
                 "Closes a period, in which no number is given any more, or opens it again.",
                 name,
-                ApiDocs.PathParameter("period", OpenApiSchemas.Text, "Such as 2026, 2026-12 or 2026-12-31."),
-                ApiDocs.SessionParameters(),
+                ApiDocs.PathParameter("period", OpenApiSchemas.AnyString, "Such as 2026, 2026-12 or 2026-12-31."),
+                ApiDocs.SessionHeaderParameters(),
                 ApiDocs.DescribeRequestBody(OpenApiSchemas.ClosePeriodRequest),
                 ApiDocs.DescribeResponse(204, "It is closed, or open."),
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
@@ -172,7 +172,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         Action flush
     )
     {
-        var page = pages.First;
+        var page = pages.FirstPage;
         while (true)
         {
             foreach (var number in page.Numbers)
@@ -188,7 +188,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
             flush();
             if (
                 !await SlowClientGuard.TryFlushAsync(context, TimeProvider.System)
-                || await pages.ReadNext(page) is not { } next
+                || await pages.ReadNextPage(page) is not { } next
             )
             {
                 return false;
@@ -208,14 +208,14 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
     {
         if (
             SequenceEndpoints.TryGetName(context, out var name)
-            && await frontEnd.SubmitCommandAsync<VoidNumberCommand>(context, name, TryReadVoidBody) is { } result
+            && await frontEnd.SubmitCommandAsync<VoidNumberCommand>(context, name, TryReadVoidNumberBody) is { } result
         )
         {
             JsonResponse.Write(context.Response, writer =>
             {
                 writer.WriteString("name", name);
-                writer.WriteString("number", result.NumberTemplate!.Format(result.FirstValue));
-                writer.WriteNumber("id", result.FirstValue);
+                writer.WriteString("number", result.NumberTemplate!.Format(result.FirstIdOrOffset));
+                writer.WriteNumber("id", result.FirstIdOrOffset);
             });
         }
     }
@@ -233,7 +233,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
                     out ClosePeriodCommand command,
                     out HttpProblem problem
                 ) =>
-                    TryReadCloseBody(
+                    TryReadClosePeriodBody(
                         sequenceName,
                         (string)context.Request.RouteValues["period"]!,
                         json,
@@ -255,11 +255,11 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
             && await frontEnd.SubmitCommandAsync<ArchiveNumbersCommand>(context, name, TryReadArchiveBody) is { } result
         )
         {
-            JsonResponse.Write(context.Response, writer => writer.WriteNumber("removed", result.LastValue));
+            JsonResponse.Write(context.Response, writer => writer.WriteNumber("removed", result.LastIdOrOffset));
         }
     }
 
-    private static bool TryReadVoidBody(
+    private static bool TryReadVoidNumberBody(
         string name,
         ReadOnlySequence<byte> json,
         out VoidNumberCommand command,
@@ -268,7 +268,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
     {
         var (number, reason) = ("", "");
         var body = (number, reason);
-        var isValid = JsonObjectReader.TryRead(json, ["number", "reason"], TryReadVoidProperty, ref body);
+        var isValid = JsonObjectReader.TryRead(json, ["number", "reason"], TryReadVoidNumberProperty, ref body);
         command = new VoidNumberCommand(name, body.number, body.reason);
         return IsValid(
             isValid
@@ -278,7 +278,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         );
     }
 
-    private static bool TryReadVoidProperty(
+    private static bool TryReadVoidNumberProperty(
         int index,
         in Utf8JsonReader reader,
         ref (string Number, string Reason) body
@@ -295,7 +295,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         return isText;
     }
 
-    private static bool TryReadCloseBody(
+    private static bool TryReadClosePeriodBody(
         string name,
         string period,
         ReadOnlySequence<byte> json,
@@ -304,7 +304,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
     )
     {
         bool? closed = null;
-        var isValid = JsonObjectReader.TryRead(json, ["closed"], TryReadFlagProperty, ref closed) && closed.HasValue;
+        var isValid = JsonObjectReader.TryRead(json, ["closed"], TryReadBooleanProperty, ref closed) && closed.HasValue;
         command = new ClosePeriodCommand(name, period, closed ?? true);
         return IsValid(
             isValid ? command.Validate() : "The body must be a JSON object with closed, true or false.",
@@ -312,7 +312,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         );
     }
 
-    private static bool TryReadFlagProperty(int index, in Utf8JsonReader reader, ref bool? flag)
+    private static bool TryReadBooleanProperty(int index, in Utf8JsonReader reader, ref bool? flag)
     {
         flag = reader.TokenType switch
         {
@@ -330,10 +330,10 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         out HttpProblem problem
     )
     {
-        command = new ArchiveNumbersCommand(name, "", Position: 0);
+        command = new ArchiveNumbersCommand(name, "", MaxLogPosition: 0);
         var isValid =
             JsonObjectReader.TryRead(json, ["position", "period"], TryReadArchiveProperty, ref command)
-            && command.Position > 0;
+            && command.MaxLogPosition > 0;
         return IsValid(
             isValid
                 ? command.Validate()
@@ -347,12 +347,12 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         if (index == 0)
         {
             var isInteger = JsonObjectReader.TryReadInteger(reader, out var position) && position > 0;
-            command = command with { Position = isInteger ? (ulong)position : 0 };
+            command = command with { MaxLogPosition = isInteger ? (ulong)position : 0 };
             return isInteger;
         }
 
         var isText = JsonObjectReader.TryReadString(reader, out var period);
-        command = command with { Period = period ?? "" };
+        command = command with { PeriodName = period ?? "" };
         return isText;
     }
 
@@ -394,7 +394,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
     private sealed record RegisterPageResult(CommandStatus Status, RegisterPage? Page);
 
     private sealed record RegisterPageSource(
-        RegisterPage First,
-        Func<RegisterPage, Task<RegisterPageResult?>> ReadNext
+        RegisterPage FirstPage,
+        Func<RegisterPage, Task<RegisterPageResult?>> ReadNextPage
     );
 }

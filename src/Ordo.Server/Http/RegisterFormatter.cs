@@ -16,8 +16,8 @@ internal static class RegisterFormatter
     public static void WriteJson(Utf8JsonWriter writer, RegisterDescription register)
     {
         writer.WriteString("format", register.Formats[^1].Format);
-        writer.WriteString("period", register.Rule.KindText);
-        writer.WriteString("yearBegins", register.Rule.YearStartText);
+        writer.WriteString("period", register.PeriodRule.KindText);
+        writer.WriteString("yearBegins", register.PeriodRule.YearStartText);
         writer.WriteBoolean("chronological", register.IsChronological);
         writer.WriteStartArray("formats");
         foreach (var (from, format) in register.Formats)
@@ -50,10 +50,10 @@ internal static class RegisterFormatter
     {
         writer.WriteStartObject();
         writer.WriteString("number", number.FormattedNumber);
-        writer.WriteString("period", number.Period);
+        writer.WriteString("period", number.PeriodName);
         writer.WriteNumber("id", number.Id);
         writer.WriteString("date", FormatDate(number));
-        writer.WriteString("time", FormatTime(number.TimeMs));
+        writer.WriteString("time", FormatTime(number.IssuedAtMs));
         writer.WriteString("key", number.IdempotencyKey.Length == 0 ? null : number.IdempotencyKey);
         writer.WriteString("voided", number.VoidReason is null ? null : FormatTime(number.VoidedAtMs));
         writer.WriteString("reason", number.VoidReason);
@@ -66,10 +66,10 @@ internal static class RegisterFormatter
             new[]
             {
                 number.FormattedNumber,
-                number.Period,
+                number.PeriodName,
                 number.Id.ToString(CultureInfo.InvariantCulture),
                 FormatDate(number),
-                FormatTime(number.TimeMs),
+                FormatTime(number.IssuedAtMs),
                 number.IdempotencyKey,
                 number.VoidReason is null ? null : FormatTime(number.VoidedAtMs),
                 number.VoidReason,
@@ -77,7 +77,7 @@ internal static class RegisterFormatter
         ) + "\n";
 
     private static string? FormatDate(IssuedNumberDescription number) =>
-        number.Date?.ToString("O", CultureInfo.InvariantCulture);
+        number.DocumentDate?.ToString("O", CultureInfo.InvariantCulture);
 
     private static string? FormatTime(long unixMs) => unixMs == 0 ? null : UnixTime.ToIsoString(unixMs);
 

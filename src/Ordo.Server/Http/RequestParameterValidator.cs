@@ -16,9 +16,9 @@ internal sealed class RequestParameterValidator
 
     private static readonly PathString ApiPrefix = "/v1";
 
-    private readonly List<string> _queryParameters;
+    private readonly List<string> _allowedQueryParameters;
     private readonly bool _acceptsIdempotencyKey;
-    private readonly bool _declaresBadRequest;
+    private readonly bool _declaresBadRequestResponse;
 
     public RequestParameterValidator(IEnumerable<Action<OpenApiOperation>> parts)
     {
@@ -29,14 +29,14 @@ internal sealed class RequestParameterValidator
         }
 
         var declared = operation.Parameters ?? [];
-        _queryParameters =
+        _allowedQueryParameters =
         [
             .. declared
                 .Where(parameter => parameter.In == ParameterLocation.Query)
                 .Select(parameter => parameter.Name!),
         ];
         _acceptsIdempotencyKey = declared.Any(parameter => parameter.Name == IdempotencyKeyHeader);
-        _declaresBadRequest = operation.Responses.ContainsKey("400");
+        _declaresBadRequestResponse = operation.Responses.ContainsKey("400");
     }
 
     /// <summary>
@@ -61,7 +61,10 @@ internal sealed class RequestParameterValidator
 
     private HttpProblem? Validate(HttpRequest request)
     {
-        if (!_declaresBadRequest || !request.Path.StartsWithSegments(ApiPrefix, StringComparison.OrdinalIgnoreCase))
+        if (
+            !_declaresBadRequestResponse
+            || !request.Path.StartsWithSegments(ApiPrefix, StringComparison.OrdinalIgnoreCase)
+        )
         {
             return null;
         }
@@ -75,7 +78,7 @@ internal sealed class RequestParameterValidator
     {
         foreach (var (name, values) in query)
         {
-            if (!_queryParameters.Contains(name, StringComparer.OrdinalIgnoreCase)) // As routes look them up.
+            if (!_allowedQueryParameters.Contains(name, StringComparer.OrdinalIgnoreCase)) // As routes look them up.
             {
                 return HttpProblem.Invalid(
                     $"There is no query parameter {InputText.Quote(name)} here; allowed: {AllowedParametersText}."
@@ -104,5 +107,5 @@ internal sealed class RequestParameterValidator
             );
 
     private string AllowedParametersText =>
-        _queryParameters.Count == 0 ? "none" : $"{string.Join(", ", _queryParameters)}, each once";
+        _allowedQueryParameters.Count == 0 ? "none" : $"{string.Join(", ", _allowedQueryParameters)}, each once";
 }

@@ -21,7 +21,13 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
             static (state, after, limit) => state.Sequences.List(after, limit),
             static sequence => sequence.Name,
             static (writer, sequence) =>
-                WriteProperties(writer, sequence.Name, sequence.LastId, sequence.Step, sequence.KeyRetentionMs)
+                WriteProperties(
+                    writer,
+                    sequence.Name,
+                    sequence.LastId,
+                    sequence.Step,
+                    sequence.IdempotencyKeyRetentionMs
+                )
         );
         var name = ApiDocs.PathParameter("name", OpenApiSchemas.ResourceName, "The sequence.");
         routes
@@ -31,7 +37,7 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
                 "sequences",
                 "listSequences",
                 "The sequences in ordinal order of their names.",
-                ApiDocs.QueryParameter("after", OpenApiSchemas.Text, "Only names behind this one."),
+                ApiDocs.QueryParameter("after", OpenApiSchemas.AnyString, "Only names behind this one."),
                 ApiDocs.QueryParameter(
                     "limit",
                     OpenApiSchemas.PositiveInteger,
@@ -70,7 +76,7 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
                 "createSequence",
                 "Creates a sequence: of ids, or with a format of numbers as people print them.",
                 name,
-                ApiDocs.SessionParameters(),
+                ApiDocs.SessionHeaderParameters(),
                 ApiDocs.DescribeRequestBody(OpenApiSchemas.CreateSequenceRequest),
                 ApiDocs.DescribeResponse(201, "It was created.", OpenApiSchemas.CreateSequenceResponse),
                 ApiDocs.DescribeResponse(200, "It was there, just as asked for.", OpenApiSchemas.Sequence),
@@ -84,7 +90,7 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
                 "updateSequence",
                 "Changes how long a sequence keeps the keys that come from now on, or how its numbers are printed from the next period on.",
                 name,
-                ApiDocs.SessionParameters(),
+                ApiDocs.SessionHeaderParameters(),
                 ApiDocs.DescribeRequestBody(OpenApiSchemas.UpdateSequenceRequest),
                 ApiDocs.DescribeResponse(200, "The sequence as it is now.", OpenApiSchemas.Sequence),
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
@@ -97,7 +103,7 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
                 "removeSequence",
                 "Removes a sequence and its keys. Its name comes back only when it is created again.",
                 name,
-                ApiDocs.SessionParameters(),
+                ApiDocs.SessionHeaderParameters(),
                 ApiDocs.DescribeResponse(204, "It was removed."),
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
             );
@@ -135,7 +141,7 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
             found.Sequence.Name,
             found.Sequence.LastId,
             found.Sequence.Step,
-            found.Sequence.KeyRetentionMs
+            found.Sequence.IdempotencyKeyRetentionMs
         );
         if (found.Register is { } register)
         {
@@ -159,20 +165,20 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
                 name,
                 result.SequenceStart,
                 result.SequenceStep,
-                result.LastValue,
-                result.KeyRetentionMs
+                result.LastIdOrOffset,
+                result.IdempotencyKeyRetentionMs
             );
-            var register = await frontEnd.Host.ReadAsync(
+            var register = await frontEnd.MemberHost.ReadAsync(
                 state => state.Registers.DescribeRegister(name),
                 local: true,
-                frontEnd.RequestDeadline
+                frontEnd.RequestTimeout
             ); // Which has it by now.
             JsonResponse.Write(context.Response, writer =>
             {
                 WriteProperties(writer, new SequenceLookup(Exists: true, view, register.Value));
-                if (result.FirstValue > 0)
+                if (result.FirstIdOrOffset > 0)
                 {
-                    writer.WriteNumber("removedNext", result.FirstValue);
+                    writer.WriteNumber("removedNext", result.FirstIdOrOffset);
                 }
             });
         }

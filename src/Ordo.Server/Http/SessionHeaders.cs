@@ -10,16 +10,20 @@ namespace Ordo.Server.Http;
 /// </summary>
 internal static class SessionHeaders
 {
-    public const string SessionId = "Ordo-Session";
-    public const string RequestNumber = "Ordo-Request";
-    public const string LowestAwaitedRequestNumber = "Ordo-Lowest-Awaited";
+    public const string SessionIdHeader = "Ordo-Session";
+    public const string RequestNumberHeader = "Ordo-Request";
+    public const string LowestAwaitedRequestHeader = "Ordo-Lowest-Awaited";
 
     /// <summary>False when they are there and make no sense.</summary>
     public static bool TryRead(IHeaderDictionary headers, out SessionRequestId? session, out HttpProblem problem)
     {
         session = null;
         problem = default;
-        var (id, number, lowest) = (headers[SessionId], headers[RequestNumber], headers[LowestAwaitedRequestNumber]);
+        var (id, number, lowest) = (
+            headers[SessionIdHeader],
+            headers[RequestNumberHeader],
+            headers[LowestAwaitedRequestHeader]
+        );
         if (id.Count + number.Count + lowest.Count == 0)
         {
             return true;
@@ -32,7 +36,7 @@ internal static class SessionHeaders
         )
         {
             problem = HttpProblem.Invalid(
-                $"{SessionId}, {RequestNumber} and {LowestAwaitedRequestNumber} must be given together, each a whole number from 1 on."
+                $"{SessionIdHeader}, {RequestNumberHeader} and {LowestAwaitedRequestHeader} must be given together, each a whole number from 1 on."
             );
             return false;
         }

@@ -30,7 +30,7 @@ internal static class TopicBodyParser
         (string name, ReadOnlySequence<byte> json, out SetTopicCommand command, out HttpProblem problem) =>
             TryReadRetention(new SetTopicCommand(name, retention, IsUpdate: true), json, out command, out problem);
 
-    public static CommandBodyParser<SetConsumerOffsetCommand> CreateMoveConsumerParser(string consumer) =>
+    public static CommandBodyParser<SetConsumerOffsetCommand> CreateConsumerOffsetParser(string consumer) =>
         (string name, ReadOnlySequence<byte> json, out SetConsumerOffsetCommand command, out HttpProblem problem) =>
         {
             TopicCursor? next = null;

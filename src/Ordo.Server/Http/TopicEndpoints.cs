@@ -31,7 +31,7 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
                 "topics",
                 "listTopics",
                 "The topics in ordinal order of their names.",
-                ApiDocs.QueryParameter("after", OpenApiSchemas.Text, "Only names behind this one."),
+                ApiDocs.QueryParameter("after", OpenApiSchemas.AnyString, "Only names behind this one."),
                 ApiDocs.QueryParameter(
                     "limit",
                     OpenApiSchemas.PositiveInteger,
@@ -76,7 +76,7 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
                 "createTopic",
                 "Creates a topic. The first message does so too, without limits.",
                 name,
-                ApiDocs.SessionParameters(),
+                ApiDocs.SessionHeaderParameters(),
                 ApiDocs.DescribeRequestBody(OpenApiSchemas.TopicRetentionRequest),
                 ApiDocs.DescribeResponse(201, "It was created.", OpenApiSchemas.Topic),
                 ApiDocs.DescribeResponse(200, "It was there, just as asked for.", OpenApiSchemas.Topic),
@@ -90,7 +90,7 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
                 "updateTopic",
                 "Gives a topic other limits, which may let messages go at once. What is left out stays as it is.",
                 name,
-                ApiDocs.SessionParameters(),
+                ApiDocs.SessionHeaderParameters(),
                 ApiDocs.DescribeRequestBody(OpenApiSchemas.TopicRetentionRequest),
                 ApiDocs.DescribeResponse(200, "The topic as it is now.", OpenApiSchemas.Topic),
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
@@ -103,7 +103,7 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
                 "removeTopic",
                 "Removes a topic with its messages, readers and checkpoints.",
                 name,
-                ApiDocs.SessionParameters(),
+                ApiDocs.SessionHeaderParameters(),
                 ApiDocs.DescribeResponse(204, "It was removed."),
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
             );
@@ -113,16 +113,16 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
     {
         var consumer = ApiDocs.PathParameter("reader", OpenApiSchemas.ResourceName, "The reader.");
         routes
-            .MapPut("/v1/topics/{name}/readers/{reader}", MoveConsumerAsync)
+            .MapPut("/v1/topics/{name}/readers/{reader}", SetConsumerOffsetAsync)
             .RequirePermission(Permission.Read)
             .WithApiDocs(
-                MoveConsumerAsync,
+                SetConsumerOffsetAsync,
                 "topics",
                 "setConsumerOffset",
                 "Moves a reader, also back: it goes on with the message of this offset.",
                 name,
                 consumer,
-                ApiDocs.SessionParameters(),
+                ApiDocs.SessionHeaderParameters(),
                 ApiDocs.DescribeRequestBody(OpenApiSchemas.MoveConsumerRequest),
                 ApiDocs.DescribeResponse(204, "It was moved."),
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
@@ -137,7 +137,7 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
                 "Forgets a reader and its place.",
                 name,
                 consumer,
-                ApiDocs.SessionParameters(),
+                ApiDocs.SessionHeaderParameters(),
                 ApiDocs.DescribeResponse(204, "It was forgotten."),
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
             );
@@ -206,14 +206,14 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
         }
     }
 
-    private async Task MoveConsumerAsync(HttpContext context)
+    private async Task SetConsumerOffsetAsync(HttpContext context)
     {
         if (
             TryGetName(context, out var name)
             && await frontEnd.SubmitCommandAsync(
                 context,
                 name,
-                TopicBodyParser.CreateMoveConsumerParser(GetConsumerName(context))
+                TopicBodyParser.CreateConsumerOffsetParser(GetConsumerName(context))
             )
                 is not null
         )
@@ -263,7 +263,7 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
         writer.WriteNumber("id", topic.Id);
         writer.WriteNumber("first", topic.FirstOffset);
         writer.WriteNumber("last", topic.LastOffset);
-        writer.WriteNumber("bytes", topic.Bytes);
+        writer.WriteNumber("bytes", topic.SizeBytes);
         writer.WriteStartObject("limits");
         writer.WriteNumber("maxMessages", topic.Retention.MaxMessages);
         writer.WriteNumber("maxBytes", topic.Retention.MaxBytes);
@@ -272,7 +272,7 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
         writer.WriteEndObject();
         writer.WriteNumber("checkpoint", topic.CheckpointOffset);
         writer.WriteStartObject("readers");
-        foreach (var (consumer, next) in topic.Consumers)
+        foreach (var (consumer, next) in topic.NextOffsetByConsumer)
         {
             writer.WriteNumber(consumer, next);
         }

@@ -47,7 +47,7 @@ internal sealed class TransferLeaderEndpoint(HttpFrontEnd frontEnd)
     {
         long? target = null;
         var (json, rejection) = await RequestBody.ReadJsonAsync(context.Request, frontEnd.MaxBodyBytes);
-        var members = (await frontEnd.Host.GetClusterStatusAsync()).Members.Select(member => member.Id).ToList();
+        var members = (await frontEnd.MemberHost.GetClusterStatusAsync()).Members.Select(member => member.Id).ToList();
         var problem = rejection
             ?? (
                 json.IsEmpty
@@ -60,11 +60,9 @@ internal sealed class TransferLeaderEndpoint(HttpFrontEnd frontEnd)
                     ? (HttpProblem?)null
                     : HttpProblem.Invalid($"There is no member {target}; the cluster has {string.Join(", ", members)}.")
             );
-        problem ??= await Caller
-            .FromHttpContext(context)
-            .AuthorizeAsync(Permission.Admin, "", frontEnd.RequestDeadline);
-        var leader = problem is null ? await frontEnd.Host.TransferLeaderAsync((int?)target) : null;
-        if ((problem ?? GetTransferProblem((int?)target, frontEnd.Host.Id, leader)) is { } error)
+        problem ??= await Caller.FromHttpContext(context).AuthorizeAsync(Permission.Admin, "", frontEnd.RequestTimeout);
+        var leader = problem is null ? await frontEnd.MemberHost.TransferLeaderAsync((int?)target) : null;
+        if ((problem ?? GetTransferProblem((int?)target, frontEnd.MemberHost.Id, leader)) is { } error)
         {
             error.Write(context.Response);
             return;

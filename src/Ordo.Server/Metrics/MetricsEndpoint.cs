@@ -25,7 +25,7 @@ internal sealed class MetricsEndpoint(RequestDelegate exporter)
                 "metrics",
                 "getMetrics",
                 "What the member counts, for Prometheus.",
-                ApiDocs.DescribeResponse(200, "The figures.", "text/plain", OpenApiSchemas.Text)
+                ApiDocs.DescribeResponse(200, "The figures.", "text/plain", OpenApiSchemas.AnyString)
             );
     }
 

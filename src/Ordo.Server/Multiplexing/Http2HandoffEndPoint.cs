@@ -12,7 +12,9 @@ internal sealed class Http2HandoffEndPoint(EndPoint port) : EndPoint
 {
     private const int MaxQueuedConnections = 64; // Kestrel takes them out at once; when it does not, the next one waits.
 
-    private readonly Channel<ConnectionContext> _queue = Channel.CreateBounded<ConnectionContext>(MaxQueuedConnections);
+    private readonly Channel<ConnectionContext> _connectionQueue = Channel.CreateBounded<ConnectionContext>(
+        MaxQueuedConnections
+    );
 
     /// <summary>Hands a connection over, and waits for its end; a port that stops aborts it instead.</summary>
     public async Task HandOffAsync(ConnectionContext connection)
@@ -20,7 +22,7 @@ internal sealed class Http2HandoffEndPoint(EndPoint port) : EndPoint
         await using var wrapper = new HandoffConnection(connection);
         try
         {
-            await _queue.Writer.WriteAsync(wrapper);
+            await _connectionQueue.Writer.WriteAsync(wrapper);
         }
         catch (ChannelClosedException)
         {
@@ -49,9 +51,9 @@ internal sealed class Http2HandoffEndPoint(EndPoint port) : EndPoint
 
         public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
         {
-            while (await handoff._queue.Reader.WaitToReadAsync(cancellationToken))
+            while (await handoff._connectionQueue.Reader.WaitToReadAsync(cancellationToken))
             {
-                if (handoff._queue.Reader.TryRead(out var connection))
+                if (handoff._connectionQueue.Reader.TryRead(out var connection))
                 {
                     return connection;
                 }
@@ -62,14 +64,14 @@ internal sealed class Http2HandoffEndPoint(EndPoint port) : EndPoint
 
         public ValueTask UnbindAsync(CancellationToken cancellationToken = default)
         {
-            handoff._queue.Writer.TryComplete();
+            handoff._connectionQueue.Writer.TryComplete();
             return ValueTask.CompletedTask;
         }
 
         public async ValueTask DisposeAsync()
         {
-            handoff._queue.Writer.TryComplete();
-            while (handoff._queue.Reader.TryRead(out var connection))
+            handoff._connectionQueue.Writer.TryComplete();
+            while (handoff._connectionQueue.Reader.TryRead(out var connection))
             {
                 connection.Abort();
                 await connection.DisposeAsync();

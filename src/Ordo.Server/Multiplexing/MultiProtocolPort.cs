@@ -13,9 +13,9 @@ namespace Ordo.Server.Multiplexing;
 /// each connection, and hands those of HTTP/2 with prior knowledge to an endpoint without a socket.</remarks>
 internal sealed class MultiProtocolPort(ConnectionLimiter limiter, ConnectionLimiter pendingLimiter, TimeProvider time)
 {
-    private readonly ProtocolDetector _detector = new(pendingLimiter, time);
+    private readonly ProtocolDetector _protocolDetector = new(pendingLimiter, time);
 
-    public long DetectionTimeoutCount => _detector.TimedOutCount;
+    public long DetectionTimeoutCount => _protocolDetector.TimedOutCount;
 
     /// <summary>What Kestrel needs among its services for <see cref="Listen"/>.</summary>
     public static void AddServices(IServiceCollection services) =>
@@ -58,7 +58,7 @@ internal sealed class MultiProtocolPort(ConnectionLimiter limiter, ConnectionLim
         Http2HandoffEndPoint http2
     )
     {
-        var protocol = await _detector.DetectAsync(connection);
+        var protocol = await _protocolDetector.DetectAsync(connection);
         if (protocol is DetectedProtocol.Http2)
         {
             await http2.HandOffAsync(connection);

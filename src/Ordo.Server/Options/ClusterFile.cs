@@ -76,7 +76,7 @@ internal sealed class ClusterFile
     /// <exception cref="ConfigurationException">
     /// The file is missing or no JSON, or a member's value is not allowed.
     /// </exception>
-    public static ClusterFile Load(string path) => ServerConfiguration.ReadFile(path).Cluster;
+    public static ClusterFile Load(string path) => ServerConfiguration.ReadFile(path).ClusterFile;
 
     /// <summary>Writes the file whole: a crash leaves either the old one or this one.</summary>
     /// <remarks>On return its bytes are on the disk; its name is when the caller has flushed the directory.</remarks>

@@ -102,7 +102,7 @@ public sealed record OrdoMemberOptions : MemberSettings
     /// </remarks>
     public string AllowedOrigins { get; set; } = "";
 
-    internal TlsFilePaths Tls { get; set; } = new("", "", "");
+    internal TlsFilePaths TlsFiles { get; set; } = new("", "", "");
 
     /// <summary>What those files hold; null without TLS, and until the member starts.</summary>
     internal ServerCertificate? Certificate { get; set; }
@@ -111,18 +111,18 @@ public sealed record OrdoMemberOptions : MemberSettings
     internal string FirstAdminToken { get; set; } = "";
 
     /// <summary>Whether a new cluster may listen to others without TLS and users.</summary>
-    internal bool Insecure { get; set; }
+    internal bool AllowsInsecure { get; set; }
 
     /// <summary>Where a collector of OpenTelemetry takes metrics and traces; empty for none.</summary>
     internal string OtlpEndpoint { get; set; } = "";
 
     /// <summary>The log backend: <c>raft</c> or <c>etcd</c>.</summary>
-    internal string Backend { get; set; } = "raft";
+    internal string LogBackendName { get; set; } = "raft";
 
-    internal EtcdOptions Etcd { get; set; } = new([]);
+    internal EtcdOptions EtcdOptions { get; set; } = new([]);
 
     /// <summary>Whether an etcd on another machine may be reached without TLS although credentials are set.</summary>
-    internal bool EtcdInsecure { get; set; }
+    internal bool AllowsInsecureEtcd { get; set; }
 
     internal LogLevel LogLevel { get; set; } = LogLevel.Warning;
 
@@ -135,9 +135,9 @@ public sealed record OrdoMemberOptions : MemberSettings
 }
 
 /// <summary>Where a member's certificate is; empty texts are none.</summary>
-/// <param name="Certificate">A file in PEM: the certificate, and behind it those between it and its root.</param>
-/// <param name="Key">A file in PEM: its private key, without a password.</param>
-/// <param name="Ca">
+/// <param name="CertificatePath">A file in PEM: the certificate, and behind it those between it and its root.</param>
+/// <param name="KeyPath">A file in PEM: its private key, without a password.</param>
+/// <param name="CaPath">
 /// A file in PEM: the roots of the authority that certifies members and clients; empty for none.
 /// </param>
-internal sealed record TlsFilePaths(string Certificate, string Key, string Ca);
+internal sealed record TlsFilePaths(string CertificatePath, string KeyPath, string CaPath);

@@ -28,11 +28,11 @@ internal sealed class ServerConfiguration
         (_configurationRoot, _filePath) = (root, path);
         RejectUnknownKeys();
         Settings.BindToOptions(root, Settings.All, new OrdoMemberOptions(), CreateSettingError);
-        Cluster = ClusterFile.From(root, CreateSettingError);
+        ClusterFile = ClusterFile.From(root, CreateSettingError);
     }
 
     /// <summary>The members.</summary>
-    public ClusterFile Cluster { get; }
+    public ClusterFile ClusterFile { get; }
 
     /// <summary>The etcd that orders, as it is written; null when the members do that.</summary>
     public string? EtcdServers =>
@@ -49,20 +49,20 @@ internal sealed class ServerConfiguration
     /// <exception cref="ConfigurationException">No member is chosen, or values do not fit together.</exception>
     public OrdoMemberOptions ToOptions()
     {
-        var options = new OrdoMemberOptions { Bootstrap = false, Members = [.. Cluster.Members] };
+        var options = new OrdoMemberOptions { Bootstrap = false, Members = [.. ClusterFile.Members] };
         Settings.BindToOptions(_configurationRoot, Settings.All, options, CreateSettingError);
         if (options.MemberId == 0)
         {
             throw new ConfigurationException(
-                $"No member is chosen: give --member: one of {string.Join(", ", Cluster.Members.Select(member => member.Id))}."
+                $"No member is chosen: give --member: one of {string.Join(", ", ClusterFile.Members.Select(member => member.Id))}."
             );
         }
 
         Settings.ValidateCombination(options, CreateSettingError);
-        options.Tls = new TlsFilePaths(
-            ResolvePath(options.Tls.Certificate),
-            ResolvePath(options.Tls.Key),
-            ResolvePath(options.Tls.Ca)
+        options.TlsFiles = new TlsFilePaths(
+            ResolvePath(options.TlsFiles.CertificatePath),
+            ResolvePath(options.TlsFiles.KeyPath),
+            ResolvePath(options.TlsFiles.CaPath)
         );
         options.DataDirectory =
             options.DataDirectory.Length > 0
@@ -98,7 +98,7 @@ internal sealed class ServerConfiguration
         var value =
             isFromMemberList && setting == Settings.ListenAddress ? options.Self.Address : setting.GetValue(options);
         value =
-            (setting == Settings.FirstAdminToken || setting == Settings.EtcdUser) && value.Length > 0
+            (setting == Settings.FirstAdminToken || setting == Settings.EtcdUserAndPassword) && value.Length > 0
                 ? "(set, and not shown)"
                 : value;
         return new EffectiveSetting(

@@ -8,7 +8,7 @@ internal delegate ConfigurationException SettingErrorFactory(string key, string?
 /// <summary>One key of the configuration: which values are allowed, and where it stands in the options.</summary>
 internal sealed record Setting(
     string Key,
-    string AllowedValues,
+    string AllowedValuesText,
     string Description,
     Predicate<string> IsValid,
     Func<OrdoMemberOptions, string> GetValue,

@@ -57,28 +57,28 @@ internal static class Settings
         IsValid = value => BrowserPolicy.SplitListSetting(value).All(BrowserPolicy.IsValidOriginEntry),
     };
 
-    public static readonly Setting TlsCertificate = Setting.ForText(
+    public static readonly Setting TlsCertificateFile = Setting.ForText(
         "tls:certificate",
         "a file in PEM",
         "The certificate of the API port, followed by those between it and its root; none for cleartext.",
-        o => o.Tls.Certificate,
-        (o, value) => o.Tls = o.Tls with { Certificate = value }
+        o => o.TlsFiles.CertificatePath,
+        (o, value) => o.TlsFiles = o.TlsFiles with { CertificatePath = value }
     );
 
-    public static readonly Setting TlsKey = Setting.ForText(
+    public static readonly Setting TlsKeyFile = Setting.ForText(
         "tls:key",
         "a file in PEM",
         "The private key of the certificate, without a password.",
-        o => o.Tls.Key,
-        (o, value) => o.Tls = o.Tls with { Key = value }
+        o => o.TlsFiles.KeyPath,
+        (o, value) => o.TlsFiles = o.TlsFiles with { KeyPath = value }
     );
 
-    public static readonly Setting TlsCa = Setting.ForText(
+    public static readonly Setting TlsCaFile = Setting.ForText(
         "tls:ca",
         "a file in PEM",
         "The roots of the authority that certifies members: with it they speak TLS to each other.",
-        o => o.Tls.Ca,
-        (o, value) => o.Tls = o.Tls with { Ca = value }
+        o => o.TlsFiles.CaPath,
+        (o, value) => o.TlsFiles = o.TlsFiles with { CaPath = value }
     );
 
     public static readonly Setting FirstAdminToken = Setting.ForText(
@@ -96,8 +96,8 @@ internal static class Settings
         "insecure",
         ["true", "false"],
         "Whether a new cluster may listen at other addresses than loopback without TLS and an admin.",
-        o => o.Insecure ? "true" : "false",
-        (o, value) => o.Insecure = bool.Parse(value)
+        o => o.AllowsInsecure ? "true" : "false",
+        (o, value) => o.AllowsInsecure = bool.Parse(value)
     );
 
     private static readonly Setting OtlpEndpoint = Setting.ForText(
@@ -113,21 +113,21 @@ internal static class Settings
             || (Uri.TryCreate(value, UriKind.Absolute, out var url) && url.Scheme is "http" or "https"),
     };
 
-    public static readonly Setting Backend = Setting.ForChoice(
+    public static readonly Setting LogBackend = Setting.ForChoice(
         "backend",
         ["raft", "etcd"],
         "The log backend: Raft among the members, or an existing etcd cluster.",
-        o => o.Backend,
-        (o, value) => o.Backend = value
+        o => o.LogBackendName,
+        (o, value) => o.LogBackendName = value
     );
 
     public static readonly Setting EtcdServers = Setting.ForText(
         "etcd:servers",
         "host:port, and others behind commas",
         "The members of the etcd that orders.",
-        o => string.Join(',', o.Etcd.Servers),
+        o => string.Join(',', o.EtcdOptions.Servers),
         (o, value) =>
-            o.Etcd = o.Etcd with
+            o.EtcdOptions = o.EtcdOptions with
             {
                 Servers = value.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries),
             }
@@ -139,23 +139,23 @@ internal static class Settings
                 .All(IsValidEtcdServer),
     };
 
-    public static readonly Setting EtcdPrefix = Setting.ForText(
+    public static readonly Setting EtcdKeyPrefix = Setting.ForText(
         "etcd:prefix",
         "a text that ends with /, without /log/",
         "What the keys of this cluster begin with; each cluster on one etcd needs its own.",
-        o => o.Etcd.KeyPrefix,
-        (o, value) => o.Etcd = o.Etcd with { KeyPrefix = value }
+        o => o.EtcdOptions.KeyPrefix,
+        (o, value) => o.EtcdOptions = o.EtcdOptions with { KeyPrefix = value }
     ) with
     {
         IsValid = value => value.EndsWith('/') && !value.Contains("/log/", StringComparison.Ordinal), // That may be the log of another cluster.
     };
 
-    public static readonly Setting EtcdUser = Setting.ForText(
+    public static readonly Setting EtcdUserAndPassword = Setting.ForText(
         "etcd:user",
         "name:password",
         "The user of etcd; none where it asks for none.",
-        o => o.Etcd.User,
-        (o, value) => o.Etcd = o.Etcd with { User = value }
+        o => o.EtcdOptions.UserAndPassword,
+        (o, value) => o.EtcdOptions = o.EtcdOptions with { UserAndPassword = value }
     ) with
     {
         IsValid = value => value.Length == 0 || value.IndexOf(':', StringComparison.Ordinal) > 0,
@@ -165,8 +165,8 @@ internal static class Settings
         "etcd:insecure",
         ["true", "false"],
         "Whether an etcd on another machine may be reached without TLS although credentials are set.",
-        o => o.EtcdInsecure ? "true" : "false",
-        (o, value) => o.EtcdInsecure = bool.Parse(value)
+        o => o.AllowsInsecureEtcd ? "true" : "false",
+        (o, value) => o.AllowsInsecureEtcd = bool.Parse(value)
     );
 
     private static readonly Setting ElectionTimeoutMin = Setting.ForMilliseconds(
@@ -230,39 +230,39 @@ internal static class Settings
             o => o.DiscoveryPeriod,
             (o, value) => o.DiscoveryPeriod = value
         ),
-        Backend,
+        LogBackend,
         EtcdServers,
-        EtcdPrefix,
+        EtcdKeyPrefix,
         Setting.ForNumber(
             "etcd:maxBytes",
             16 * 1024 * 1024,
             1L << 40,
             "bytes",
             "How much etcd may hold before commands are refused.",
-            o => o.Etcd.MaxBytes,
-            (o, value) => o.Etcd = o.Etcd with { MaxBytes = value }
+            o => o.EtcdOptions.MaxDatabaseBytes,
+            (o, value) => o.EtcdOptions = o.EtcdOptions with { MaxDatabaseBytes = value }
         ),
-        EtcdUser,
+        EtcdUserAndPassword,
         Setting.ForText(
             "etcd:ca",
             "a file in PEM",
             "The roots of the authority that certifies etcd.",
-            o => o.Etcd.CaFile,
-            (o, value) => o.Etcd = o.Etcd with { CaFile = value }
+            o => o.EtcdOptions.CaFile,
+            (o, value) => o.EtcdOptions = o.EtcdOptions with { CaFile = value }
         ),
         Setting.ForText(
             "etcd:certificate",
             "a file in PEM",
             "The certificate that this member shows to etcd.",
-            o => o.Etcd.CertificateFile,
-            (o, value) => o.Etcd = o.Etcd with { CertificateFile = value }
+            o => o.EtcdOptions.CertificateFile,
+            (o, value) => o.EtcdOptions = o.EtcdOptions with { CertificateFile = value }
         ),
         Setting.ForText(
             "etcd:key",
             "a file in PEM",
             "The private key of that.",
-            o => o.Etcd.KeyFile,
-            (o, value) => o.Etcd = o.Etcd with { KeyFile = value }
+            o => o.EtcdOptions.PrivateKeyFile,
+            (o, value) => o.EtcdOptions = o.EtcdOptions with { PrivateKeyFile = value }
         ),
         EtcdInsecure,
         ListenAddress,
@@ -344,9 +344,9 @@ internal static class Settings
             o => o.MemoryBytes,
             (o, value) => o.MemoryBytes = value
         ),
-        TlsCertificate,
-        TlsKey,
-        TlsCa,
+        TlsCertificateFile,
+        TlsKeyFile,
+        TlsCaFile,
         FirstAdminToken,
         Insecure,
         OtlpEndpoint,
@@ -388,8 +388,8 @@ internal static class Settings
                         ? value
                         : throw createError(
                             setting.Key,
-                            setting == FirstAdminToken || setting == EtcdUser ? "(not shown)" : value,
-                            setting.AllowedValues
+                            setting == FirstAdminToken || setting == EtcdUserAndPassword ? "(not shown)" : value,
+                            setting.AllowedValuesText
                         )
                 );
             }
@@ -420,7 +420,7 @@ internal static class Settings
     {
         if (known.FirstOrDefault(setting => !setting.IsValid(setting.GetValue(options))) is { } setting)
         {
-            throw createError(setting.Key, setting.GetValue(options), setting.AllowedValues);
+            throw createError(setting.Key, setting.GetValue(options), setting.AllowedValuesText);
         }
     }
 
@@ -454,21 +454,21 @@ internal static class Settings
             );
         }
 
-        if ((options.Backend == "etcd") != (options.Etcd.Servers.Count > 0))
+        if ((options.LogBackendName == "etcd") != (options.EtcdOptions.Servers.Count > 0))
         {
-            throw options.Backend == "etcd"
-                ? createError(EtcdServers.Key, null, $"{EtcdServers.AllowedValues}, as {Backend.Key} is etcd")
-                : createError(Backend.Key, options.Backend, $"etcd, as {EtcdServers.Key} is set");
+            throw options.LogBackendName == "etcd"
+                ? createError(EtcdServers.Key, null, $"{EtcdServers.AllowedValuesText}, as {LogBackend.Key} is etcd")
+                : createError(LogBackend.Key, options.LogBackendName, $"etcd, as {EtcdServers.Key} is set");
         }
 
         ValidateEtcdTls(options, createError);
-        if (options.Tls is ({ Length: > 0 }, "", _) or ("", { Length: > 0 }, _) or ("", "", { Length: > 0 }))
+        if (options.TlsFiles is ({ Length: > 0 }, "", _) or ("", { Length: > 0 }, _) or ("", "", { Length: > 0 }))
         {
             var (missing, present) =
-                options.Tls.Certificate.Length > 0
-                    ? (TlsKey, TlsCertificate)
-                    : (TlsCertificate, options.Tls.Key.Length > 0 ? TlsKey : TlsCa);
-            throw createError(missing.Key, null, $"{missing.AllowedValues}, as {present.Key} is set");
+                options.TlsFiles.CertificatePath.Length > 0
+                    ? (TlsKeyFile, TlsCertificateFile)
+                    : (TlsCertificateFile, options.TlsFiles.KeyPath.Length > 0 ? TlsKeyFile : TlsCaFile);
+            throw createError(missing.Key, null, $"{missing.AllowedValuesText}, as {present.Key} is set");
         }
     }
 
@@ -477,17 +477,18 @@ internal static class Settings
     /// </summary>
     private static void ValidateEtcdTls(OrdoMemberOptions options, SettingErrorFactory createError)
     {
-        var etcd = options.Etcd;
-        var hasCredentials = etcd.User.Length > 0 || etcd.CaFile.Length > 0 || etcd.CertificateFile.Length > 0;
+        var etcd = options.EtcdOptions;
+        var hasCredentials =
+            etcd.UserAndPassword.Length > 0 || etcd.CaFile.Length > 0 || etcd.CertificateFile.Length > 0;
         var usesRemoteCleartext = etcd.Servers.Any(server =>
             ParseServerUrl(server) is { Scheme: "http", IsLoopback: false }
         );
-        if (hasCredentials && usesRemoteCleartext && !options.EtcdInsecure)
+        if (hasCredentials && usesRemoteCleartext && !options.AllowsInsecureEtcd)
         {
             throw createError(
                 EtcdServers.Key,
                 EtcdServers.GetValue(options),
-                $"only https://host:port, because {EtcdUser.Key} or a certificate for etcd is set. To send the "
+                $"only https://host:port, because {EtcdUserAndPassword.Key} or a certificate for etcd is set. To send the "
                     + $"password and all data in clear text, set {EtcdInsecure.Key} to true"
             );
         }

@@ -6,7 +6,12 @@ namespace Ordo.Server.Runtime;
 
 /// <summary>A cluster as one of its members sees it (<c>GET /v1/cluster</c>).</summary>
 /// <param name="Id">The id the cluster got when it was formed; null before.</param>
-internal sealed record ClusterStatus(int? Leader, long Term, IReadOnlyList<ClusterMemberInfo> Members, Guid? Id = null)
+internal sealed record ClusterStatus(
+    int? LeaderId,
+    long Term,
+    IReadOnlyList<ClusterMemberInfo> Members,
+    Guid? Id = null
+)
 {
     /// <summary>Who was silent since <paramref name="unreachableBefore"/> counts as unreachable.</summary>
     /// <param name="configuration">The newest roster; null before the cluster is formed.</param>
@@ -38,7 +43,7 @@ internal sealed record ClusterStatus(int? Leader, long Term, IReadOnlyList<Clust
                     .Select(entry =>
                         CreateMemberInfo(entry, GetApiAddress(entry), info, unreachableBefore) with
                         {
-                            Version =
+                            SoftwareVersion =
                                 entry.Id == info?.Self
                                     ? ProductVersion.InformationalVersion
                                     : getHandshake(entry.Id.Value)?.ServerVersion ?? "",
@@ -111,12 +116,12 @@ internal sealed record ClusterStatus(int? Leader, long Term, IReadOnlyList<Clust
 /// <summary>One member of the cluster.</summary>
 /// <param name="Role">leader, follower, candidate or learner; joining until it votes; awaited while its directory is
 /// lost; unreachable when silent lately.</param>
-/// <param name="Version">Of its program, as it greeted last; empty when that is not known.</param>
+/// <param name="SoftwareVersion">Of its program, as it greeted last; empty when that is not known.</param>
 internal sealed record ClusterMemberInfo(
     int Id,
     string Role,
-    bool Voter,
-    long Applied,
-    string Address,
-    string Version = ""
+    bool IsVoter,
+    long AppliedIndex,
+    string ApiAddress,
+    string SoftwareVersion = ""
 );

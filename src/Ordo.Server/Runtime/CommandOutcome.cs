@@ -21,7 +21,7 @@ internal sealed class ReadCompletionSource<T>(Func<OrdoState, T> read)
     : TaskCompletionSource<ReadOutcome<T>>(TaskCreationOptions.RunContinuationsAsynchronously),
         IReadCallback
 {
-    public void ReadState(OrdoState state)
+    public void OnReadReady(OrdoState state)
     {
         try
         {

@@ -70,12 +70,12 @@ internal sealed class MemberDirectory : IDisposable
     {
         var members = paths.Keys.Order().Select(id => new MemberId(id)).ToList();
         foreach (
-            var identity in BootstrapMachine.CreateClusterIdentities(Guid.NewGuid(), members, Guid.NewGuid, voters)
+            var identity in BootstrapMachine.CreateDirectoryIdentities(Guid.NewGuid(), members, Guid.NewGuid, voters)
         )
         {
             var path = paths[identity.Member.Value];
             var disk = PosixDisk.CreateDirectory(path);
-            if (LoadAndValidateIdentity(disk, path) is { HasStarted: true }) // Others are written again: an earlier attempt was cut short.
+            if (LoadAndValidateIdentity(disk, path) is { HasEverStarted: true }) // Others are written again: an earlier attempt was cut short.
             {
                 throw new MemberInvariantException(
                     $"{path} holds a member that has started. Put its cluster's ordo.json back beside it, or give another --data."
@@ -96,7 +96,7 @@ internal sealed class MemberDirectory : IDisposable
     public static (Guid Cluster, OrdoState State) RecoverState(string path)
     {
         var disk = new PosixDisk(path);
-        if (LoadIdentity(disk) is not { HasStarted: true } identity)
+        if (LoadIdentity(disk) is not { HasEverStarted: true } identity)
         {
             throw new MemberInvariantException($"{path} is not the directory of a member that has run.");
         }
@@ -125,14 +125,14 @@ internal sealed class MemberDirectory : IDisposable
     /// </exception>
     public MemberStorage OpenStorage(WalOptions options)
     {
-        if (Identity.HasStarted && !WriteAheadLog.Exists(Disk))
+        if (Identity.HasEverStarted && !WriteAheadLog.Exists(Disk))
         {
             throw new MemberInvariantException(
                 $"Member {Identity.Member} has started over this directory before, but its log is gone. Put the files back; without them it must not vote."
             );
         }
 
-        if (!Identity.HasStarted && WriteAheadLog.Exists(Disk))
+        if (!Identity.HasEverStarted && WriteAheadLog.Exists(Disk))
         {
             QuarantineFiles(Disk, NewQuarantineFolderName()); // What a member promised under another identity is not what this one does: setting it aside was cut short.
         }

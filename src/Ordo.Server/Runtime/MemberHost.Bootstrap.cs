@@ -7,13 +7,15 @@ namespace Ordo.Server.Runtime;
 // The timer, connections and messages around a bootstrap. Formation makes the decisions.
 internal sealed partial class MemberHost
 {
-    private readonly TaskCompletionSource _bootstrapDecided = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _bootstrapDecidedSignal = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
 
     /// <summary>
     /// Completes when the member does not wait to bootstrap a cluster: it belongs to one, has found an existing one, or
     /// may not bootstrap. It never completes if the member stops before that.
     /// </summary>
-    public Task BootstrapDecided => _bootstrapDecided.Task;
+    public Task BootstrapDecided => _bootstrapDecidedSignal.Task;
 
     void IPeerHost.OnDialFailed(MemberId peer, bool isReachable)
     {
@@ -22,29 +24,29 @@ internal sealed partial class MemberHost
             if (!_isClosed && _bootstrapMachine.State == BootstrapState.Bootstrapping)
             {
                 _bootstrapMachine.OnDialFailed(peer, isReachable);
-                SaveIfBootstrapped();
+                SaveIdentityIfBootstrapped();
             }
         }
     }
 
     private async Task RunDiscoveryAsync()
     {
-        await Task.Delay(_options.DiscoveryPeriod, _time, _stop.Token)
+        await Task.Delay(_options.DiscoveryPeriod, _time, _stopSource.Token)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         lock (_bootstrapLock)
         {
-            if (_isClosed || _stop.IsCancellationRequested || !_bootstrapMachine.IsDiscoveringCluster)
+            if (_isClosed || _stopSource.IsCancellationRequested || !_bootstrapMachine.IsDiscoveringCluster)
             {
                 return;
             }
 
             _bootstrapMachine.EndDiscovery();
-            SaveIfBootstrapped();
+            SaveIdentityIfBootstrapped();
             _peerLinks.ReconnectAll(); // The peers learn at once that this member is ready.
         }
     }
 
-    private void SaveIfBootstrapped()
+    private void SaveIdentityIfBootstrapped()
     {
         try
         {
@@ -63,7 +65,7 @@ internal sealed partial class MemberHost
         var hasLeader =
             _lastMemberInfo is { Leader.IsNone: false } && _bootstrapMachine.State == BootstrapState.Bootstrapped;
         var isLogEmpty = _lastMemberInfo is { LastIndex.Value: 0 };
-        _bootstrapMachine.LocalStatus = new LocalStatus(
+        _bootstrapMachine.HandshakeContext = new LocalHandshakeContext(
             _time.GetUtcNow().ToUnixTimeMilliseconds(),
             hasLeader,
             _memberMetadata,
@@ -75,25 +77,25 @@ internal sealed partial class MemberHost
     private void StopDuplicateCluster()
     {
         LogDuplicateCluster(DescribeDuplicateCluster());
-        _eventLoopStop.Cancel();
+        _eventLoopStopSource.Cancel();
         _peerConnectionHandler.CloseAllExcept([], requiresTls: false);
         _peerLinks.ReconnectAll();
     }
 
     /// <summary>Members on etcd have no connections to each other, so they are asked only before a bootstrap.</summary>
-    private async Task<string?> CheckPeersAsync()
+    private async Task<string?> CheckPeersBeforeBootstrapAsync()
     {
         var reasons = await Task.WhenAll(
-            _options.Members.Where(member => member.Id != _options.SelfId).Select(CheckPeerAsync)
+            _options.Members.Where(member => member.Id != _options.SelfId).Select(CheckPeerBeforeBootstrapAsync)
         );
         return Array.Find(reasons, reason => reason is not null);
     }
 
     /// <summary>Returns why a configured peer rules out a bootstrap on etcd, or null if it does not.</summary>
-    private async Task<string?> CheckPeerAsync(ConfiguredMember peer)
+    private async Task<string?> CheckPeerBeforeBootstrapAsync(ConfiguredMember peer)
     {
         // The request names no cluster, because this member does not belong to one yet.
-        var request = new Handshake(Self, MemberId.None, _directory.Identity.DirectoryId, Configuration: null);
+        var request = new Handshake(Self, MemberId.None, _dataDirectory.Identity.DirectoryId, Configuration: null);
         return await PeerLink.ProbeAsync(peer.PeerEndPoint, request, _options.CertificateProvider?.Invoke()) switch
         {
             ({ HasLeader: true } or { Configuration.HasExternalBackend: false }, _, _) =>
@@ -105,12 +107,12 @@ internal sealed partial class MemberHost
         };
     }
 
-    private void LogInitialState()
+    private void LogInitialBootstrapState()
     {
         switch (_bootstrapMachine.State)
         {
             case BootstrapState.NotBootstrapped
-                when _bootstrapMachine.DiscoveredClusterId != Guid.Empty && _options.Bootstrap:
+                when _bootstrapMachine.DiscoveredClusterId != Guid.Empty && _options.AllowsBootstrap:
                 LogBootstrapSkipped(_bootstrapMachine.DiscoveredClusterId, _options.SettingPrefix);
                 break;
             case BootstrapState.NotBootstrapped:

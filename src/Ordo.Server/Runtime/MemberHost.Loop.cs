@@ -21,7 +21,7 @@ internal sealed partial class MemberHost
     private readonly WaitingReads _waitingReads = new();
     private Instant _timerDueAt = Instant.DistantFuture;
     private Instant _lastNotIsolatedAt = Instant.DistantFuture;
-    private ILogBackend? _backend;
+    private ILogBackend? _logBackend;
     private (LogIndex Saved, LogIndex? Required) _snapshotIndexes; // What the newest one covers, and must before the member stops.
     private LogIndex _lastUserChangeIndex; // The last entry in the recovered log that changes a user, or 0.
     private bool _isInStep;
@@ -35,7 +35,7 @@ internal sealed partial class MemberHost
         {
             while (true)
             {
-                await _bootstrapped.Task.WaitAsync(_stop.Token);
+                await _bootstrappedSignal.Task.WaitAsync(_stopSource.Token);
                 if (_bootstrapMachine.State == BootstrapState.Bootstrapped)
                 {
                     await RunMemberAsync();
@@ -45,7 +45,7 @@ internal sealed partial class MemberHost
                 ResetDirectory();
             }
         }
-        catch (OperationCanceledException) when (_stop.IsCancellationRequested)
+        catch (OperationCanceledException) when (_stopSource.IsCancellationRequested)
         {
             // Asked to stop.
         }
@@ -57,7 +57,7 @@ internal sealed partial class MemberHost
         }
         finally
         {
-            await _stop.CancelAsync();
+            await _stopSource.CancelAsync();
             _inbox.Writer.TryComplete();
             FailQueuedInputs();
         }
@@ -87,7 +87,7 @@ internal sealed partial class MemberHost
             PostInput,
             Fail,
             _log,
-            _eventLoopStop.Token
+            _eventLoopStopSource.Token
         );
         await using var timer = new Timer(_ => PostInput(new WakeUpInput()));
         _lastUserChangeIndex = FindLastUserChange(storage.RecoveredState.RaftState.Entries.Span);
@@ -97,25 +97,25 @@ internal sealed partial class MemberHost
                 ((IPeerHost)this).BeginHandshake(BootstrapMachine.ExternalBackendMemberId),
                 storage.RecoveredState,
                 storage.ReadSnapshot,
-                _directory.Disk,
+                _dataDirectory.Disk,
                 PostInput,
                 Fail,
-                CheckPeersAsync,
+                CheckPeersBeforeBootstrapAsync,
                 _log
             )
         );
-        _backend = backend;
+        _logBackend = backend;
         try
         {
             await RunEventLoopAsync(member, storageThread, snapshots, timer);
         }
-        catch (OperationCanceledException) when (_eventLoopStop.IsCancellationRequested)
+        catch (OperationCanceledException) when (_eventLoopStopSource.IsCancellationRequested)
         {
             // Whatever it was waiting for, it takes no more turns.
         }
         finally
         {
-            await _eventLoopStop.CancelAsync();
+            await _eventLoopStopSource.CancelAsync();
             Metrics.SetStatistics(null);
             member.Stop(midStep: _isInStep).InvokeCallbacks(member.State);
             _waitingReads.FailAll(new Failure(FailureKind.Unavailable, Member.StoppingMessage));
@@ -128,16 +128,16 @@ internal sealed partial class MemberHost
     /// <summary>Runs before any response of a step, so the front ends never see users older than a response.</summary>
     private void UpdateCachedUsers(Member member)
     {
-        _users = member.State.Access.Users;
+        _users = member.State.AccessControl.Users;
         if (_users.Count > 0)
         {
-            _firstUserApplied.TrySetResult();
+            _firstUserAppliedSignal.TrySetResult();
         }
 
         // The log can have become shorter, if a leader has replaced the entry.
         if (member.AppliedIndex >= LogIndex.Min(_lastUserChangeIndex, member.Raft.LastIndex))
         {
-            _usersRecovered.TrySetResult();
+            _usersRecoveredSignal.TrySetResult();
         }
     }
 
@@ -164,7 +164,7 @@ internal sealed partial class MemberHost
     {
         try
         {
-            return _directory.OpenStorage(new WalOptions { SegmentBytes = _options.SegmentBytes });
+            return _dataDirectory.OpenStorage(new WalOptions { SegmentBytes = _options.SegmentBytes });
         }
         catch (CorruptFileException corruption) when (_options.BackendFactory is null)
         {
@@ -187,9 +187,9 @@ internal sealed partial class MemberHost
     /// </summary>
     private async Task CompleteStartupAsync(RecoveredState recovered)
     {
-        while (!TryPersistIncarnation(recovered) && !_eventLoopStop.IsCancellationRequested)
+        while (!TryPersistIncarnation(recovered) && !_eventLoopStopSource.IsCancellationRequested)
         {
-            await Task.Delay(DiskFullRetryDelay, _eventLoopStop.Token)
+            await Task.Delay(DiskFullRetryDelay, _eventLoopStopSource.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // Nothing tells when the disk has room again.
         }
 
@@ -197,8 +197,8 @@ internal sealed partial class MemberHost
         {
             // Whoever knows that the directory is an older copy says so before this member has said anything.
             await Task.WhenAny(
-                _allHandshakesCompleted.Task,
-                Task.Delay(_options.ElectionTimeoutMin, _eventLoopStop.Token)
+                _allHandshakesSignal.Task,
+                Task.Delay(_options.ElectionTimeoutMin, _eventLoopStopSource.Token)
             );
         }
     }
@@ -214,7 +214,7 @@ internal sealed partial class MemberHost
             var identity = _bootstrapMachine.CreateIdentityForStart(recovered.IncarnationRecord);
             try
             {
-                _directory.UpdateIdentity(identity);
+                _dataDirectory.UpdateIdentity(identity);
             }
             catch (DiskFullException)
             {
@@ -234,13 +234,13 @@ internal sealed partial class MemberHost
     private async Task RejectRequestsUntilReplacedAsync()
     {
         _lastMemberInfo = null;
-        _started.TrySetResult();
-        _usersRecovered.TrySetResult();
+        _startedSignal.TrySetResult();
+        _usersRecoveredSignal.TrySetResult();
         do
         {
             FailQueuedInputs();
         } while (
-            _bootstrapMachine.State != BootstrapState.Replaced && await _inbox.Reader.WaitToReadAsync(_stop.Token)
+            _bootstrapMachine.State != BootstrapState.Replaced && await _inbox.Reader.WaitToReadAsync(_stopSource.Token)
         );
     }
 
@@ -249,11 +249,11 @@ internal sealed partial class MemberHost
     {
         lock (_bootstrapLock)
         {
-            _stop.Token.ThrowIfCancellationRequested();
-            LogQuarantined(_options.DataDirectory, _directory.QuarantineAndReset());
+            _stopSource.Token.ThrowIfCancellationRequested();
+            LogQuarantined(_options.DataDirectory, _dataDirectory.QuarantineAndReset());
             _bootstrapMachine = new BootstrapMachine(
                 [.. _options.Members.Select(member => new MemberId(member.Id))],
-                _directory.Identity,
+                _dataDirectory.Identity,
                 bootstrap: false,
                 Guid.NewGuid(),
                 _options.CertificateProvider is not null
@@ -266,11 +266,11 @@ internal sealed partial class MemberHost
                 Instant.DistantFuture
             );
             Volatile.Write(ref _flushedRecordNumber, 0);
-            _bootstrapped = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            _bootstrappedSignal = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             _peerConnectionHandler.CloseAllExcept([], requiresTls: false); // What comes from there was meant for the member that it was,
             _peerLinks.ReconnectAll(); // and what it says now must not pass for a word of that one.
-            _eventLoopStop.Dispose();
-            _eventLoopStop = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
+            _eventLoopStopSource.Dispose();
+            _eventLoopStopSource = CancellationTokenSource.CreateLinkedTokenSource(_stopSource.Token);
         }
     }
 
@@ -281,24 +281,24 @@ internal sealed partial class MemberHost
         Timer timer
     )
     {
-        while (!_eventLoopStop.IsCancellationRequested)
+        while (!_eventLoopStopSource.IsCancellationRequested)
         {
             var time = _clock.Read();
             var now = time.Now;
             _isInStep = true;
-            Metrics.Traces.StepStartedAt = now;
+            Metrics.TraceTimings.StepStartedAt = now;
             var effects = member.Step(time, CollectionsMarshal.AsSpan(_stepInputs));
             _memberMetadata = member.Metadata;
             Volatile.Write(ref _flushedRecordNumber, member.FlushedRecordNumber);
             Metrics.RecordEventLoopStep(_stepInputs.Count);
             PersistAndSend(effects, storageThread);
             member.EndStep();
-            _featureLevel = member.State.ClusterFeatureLevel.Current;
+            _clusterFeatureLevel = member.State.ClusterFeatureLevel.Current;
             UpdateCachedUsers(member);
             PublishMetrics(member);
             effects.InvokeCallbacks(member.State);
             _waitingReads.RerunReadsAffectedByChanges(member.State);
-            FailWaitingReadsIfIsolated(member.IsIsolated, now);
+            FailWaitingReadsIfIsolated(member.IsCutOffFromUpdates, now);
             snapshots.ScheduleJobs(effects);
             if (effects.NewConfiguration is { } configuration)
             {
@@ -312,18 +312,18 @@ internal sealed partial class MemberHost
 
             if (_isDraining && member.IsIdle)
             {
-                _drained.TrySetResult();
+                _drainedSignal.TrySetResult();
             }
 
             if (_snapshotIndexes.Saved >= _snapshotIndexes.Required)
             {
-                _finalSnapshotSaved.TrySetResult();
+                _finalSnapshotSavedSignal.TrySetResult();
             }
 
             ScheduleTimer(timer, effects.NextStepAt, now);
             if (effects.NextStepAt > now)
             {
-                await _inbox.Reader.WaitToReadAsync(_eventLoopStop.Token);
+                await _inbox.Reader.WaitToReadAsync(_eventLoopStopSource.Token);
             }
 
             while (_stepInputs.Count < MaxInputsPerStep && _inbox.Reader.TryRead(out var input))
@@ -365,7 +365,7 @@ internal sealed partial class MemberHost
                 _stepInputs.Add(input);
                 break;
             case SnapshotSavedInput { Succeeded: true } saved:
-                _backend?.OnSnapshotSaved(saved.Index);
+                _logBackend?.OnSnapshotSaved(saved.Index);
                 _snapshotIndexes.Saved = saved.Index;
                 _stepInputs.Add(input);
                 break;
@@ -373,7 +373,7 @@ internal sealed partial class MemberHost
                 _snapshotIndexes.Required = member.AppliedIndex;
                 _stepInputs.Add(input);
                 break;
-            case HandshakeInput handshake when _backend is not null:
+            case HandshakeInput handshake when _logBackend is not null:
                 _peerLinks.RecordHandshake(handshake.Handshake);
                 _stepInputs.Add(input);
                 break;
@@ -389,9 +389,9 @@ internal sealed partial class MemberHost
 
     private void PersistAndSend(MemberEffects effects, StorageThread storageThread)
     {
-        if (_backend is not null)
+        if (_logBackend is not null)
         {
-            SendToBackend(_backend, effects);
+            SendToBackend(_logBackend, effects);
             return;
         }
 
@@ -410,7 +410,7 @@ internal sealed partial class MemberHost
     {
         if (effects.RecordToPersist is { } record)
         {
-            PostInput(new PersistedInput(record.Batch.PersistId, _flushedRecordNumber, HasFreeSpace: true));
+            PostInput(new PersistedInput(record.PersistBatch.PersistId, _flushedRecordNumber, HasFreeSpace: true));
         }
 
         foreach (var (to, message) in effects.MessagesToSend)
@@ -453,12 +453,12 @@ internal sealed partial class MemberHost
         }
 
         _lastMemberInfo = member.GetInfo();
-        _started.TrySetResult();
-        if (_backend is not null)
+        _startedSignal.TrySetResult();
+        if (_logBackend is not null)
         {
             LogBackendStatus(
                 Self.Value,
-                _backend.Name,
+                _logBackend.Name,
                 !raft.Leader.IsNone ? "orders"
                     : previous is null ? "is asked"
                     : "does not answer"
@@ -541,8 +541,8 @@ internal sealed partial class MemberHost
             _ when IsExpectedFailure(failure) => failure.Message,
             _ => failure.ToString(),
         };
-        _stopped.TrySetResult(reason);
-        _stop.Cancel();
+        _stoppedSignal.TrySetResult(reason);
+        _stopSource.Cancel();
     }
 
     private MemberOptions CreateMemberOptions() =>
@@ -551,11 +551,14 @@ internal sealed partial class MemberHost
             SnapshotIntervalBytes = _options.SnapshotEveryBytes,
             MaxPendingCommands = _options.MaxPendingRequests,
             MaxPendingReads = _options.MaxPendingRequests,
-            MaxPendingBytes = Math.Min(_options.MaxRequestBytes, Replication.MemberOptions.DefaultMaxPendingBytes),
+            MaxPendingCommandBytes = Math.Min(
+                _options.MaxRequestBytes,
+                Replication.MemberOptions.DefaultMaxPendingCommandBytes
+            ),
             QuotaCapacity = Quotas.FromAvailableMemory(_options.EffectiveMemoryBytes, _options.MaxTopicBytes),
             IsSecure = _options.CertificateProvider is not null,
             InitialConfiguration = WithMemberAddresses(_bootstrapMachine.Identity.Configuration!),
-            Raft = new RaftOptions
+            RaftOptions = new RaftOptions
             {
                 Self = _bootstrapMachine.Identity.MemberIdWithGeneration,
                 Voters = _bootstrapMachine.Identity.Configuration!.Membership.Voters,

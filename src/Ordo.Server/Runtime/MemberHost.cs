@@ -24,27 +24,35 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     private readonly ILogger<MemberHost> _log;
     private readonly TimeProvider _time;
     private readonly StepClock _clock;
-    private readonly MemberDirectory _directory;
+    private readonly MemberDirectory _dataDirectory;
     private BootstrapMachine _bootstrapMachine;
     private bool _isNewDirectory; // The directory belonged to no cluster when it was opened.
     private readonly Lock _bootstrapLock = new();
     private readonly Lock _stopLock = new();
     private readonly PeerLinks _peerLinks;
-    private readonly PeerRejectionTracker _peerRejections;
+    private readonly PeerRejectionTracker _peerRejectionTracker;
     private readonly Channel<MemberInput> _inbox;
-    private TaskCompletionSource _bootstrapped = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TaskCompletionSource _bootstrappedSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly HashSet<MemberId> _handshakenPeers = [];
-    private readonly TaskCompletionSource _allHandshakesCompleted = new(
+    private readonly TaskCompletionSource _allHandshakesSignal = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
-    private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource _usersRecovered = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource _firstUserApplied = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource _finalSnapshotSaved = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource<string?> _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly CancellationTokenSource _stop = new();
-    private CancellationTokenSource _eventLoopStop; // Ends with _stop, and before it when the directory is found to be of no use any more.
+    private readonly TaskCompletionSource _startedSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _usersRecoveredSignal = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
+    private readonly TaskCompletionSource _firstUserAppliedSignal = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
+    private readonly TaskCompletionSource _drainedSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _finalSnapshotSavedSignal = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
+    private readonly TaskCompletionSource<string?> _stoppedSignal = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
+    private readonly CancellationTokenSource _stopSource = new();
+    private CancellationTokenSource _eventLoopStopSource; // Ends with _stop, and before it when the directory is found to be of no use any more.
     private readonly PeerConnectionHandler _peerConnectionHandler;
     private Task _runTask = Task.CompletedTask;
     private Task? _stopTask;
@@ -53,7 +61,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     private ulong _flushedRecordNumber;
     private volatile string? _corruptionDetail; // What was found when the directory was read, as a sentence.
     private volatile IReadOnlyList<AccessUser> _users = [];
-    private volatile int _featureLevel; // The feature level of the cluster, as far as applied.
+    private volatile int _clusterFeatureLevel; // The feature level of the cluster, as far as applied.
     private volatile bool _isDraining;
     private bool _isClosed;
 
@@ -72,8 +80,8 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
         _log = loggerFactory.CreateLogger<MemberHost>();
         _time = time;
         _clock = new StepClock(clock);
-        _eventLoopStop = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-        _peerRejections = new PeerRejectionTracker(time);
+        _eventLoopStopSource = CancellationTokenSource.CreateLinkedTokenSource(_stopSource.Token);
+        _peerRejectionTracker = new PeerRejectionTracker(time);
         _inbox = Channel.CreateBounded<MemberInput>(
             new BoundedChannelOptions((2 * options.MaxPendingRequests) + MaxInternalInputs)
             {
@@ -83,8 +91,8 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
         );
         Self = new MemberId(options.SelfId);
         List<MemberId> members = [.. options.Members.Select(member => new MemberId(member.Id))];
-        _directory = MemberDirectory.Open(disk, options.DataDirectory, Self, options.SettingPrefix);
-        _isNewDirectory = _directory.Identity.Configuration is null;
+        _dataDirectory = MemberDirectory.Open(disk, options.DataDirectory, Self, options.SettingPrefix);
+        _isNewDirectory = _dataDirectory.Identity.Configuration is null;
         try
         {
             EnsureSameBackend();
@@ -94,8 +102,12 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
             }
 
             var identity = options.BackendFactory is not null
-                ? BootstrapMachine.CreateExternalBackendIdentity(options.ClusterName, members, _directory.Identity)
-                : _directory.Identity;
+                ? BootstrapMachine.CreateExternalBackendDirectoryIdentity(
+                    options.ClusterName,
+                    members,
+                    _dataDirectory.Identity
+                )
+                : _dataDirectory.Identity;
             identity = options.BackendFactory is null
                 ? identity
                 : identity with
@@ -105,7 +117,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
             _bootstrapMachine = new BootstrapMachine(
                 members,
                 identity,
-                options.Bootstrap,
+                options.AllowsBootstrap,
                 Guid.NewGuid(),
                 options.CertificateProvider is not null,
                 options.ClusterName,
@@ -115,7 +127,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
         }
         catch
         {
-            _directory.Dispose();
+            _dataDirectory.Dispose();
             throw;
         }
 
@@ -173,7 +185,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     private void EnsureSameBackend()
     {
         if (
-            _directory.Identity.Configuration is { } configuration
+            _dataDirectory.Identity.Configuration is { } configuration
             && configuration.HasExternalBackend != (_options.BackendFactory is not null)
         )
         {
@@ -194,14 +206,14 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     /// Completes when <see cref="Users"/> contains every change in this member's own log, or there is no log to read.
     /// </summary>
     public Task UsersRecovered =>
-        _bootstrapMachine.State == BootstrapState.Bootstrapped ? _usersRecovered.Task : Task.CompletedTask;
+        _bootstrapMachine.State == BootstrapState.Bootstrapped ? _usersRecoveredSignal.Task : Task.CompletedTask;
 
     /// <summary>Completes when this member has applied a user, or at once if no first admin is configured.</summary>
-    public Task FirstAdminCreated => _options.HasFirstAdmin ? _firstUserApplied.Task : Task.CompletedTask;
+    public Task FirstAdminCreated => _options.HasFirstAdmin ? _firstUserAppliedSignal.Task : Task.CompletedTask;
 
     /// <summary>Whether the cluster may have users that this member has not applied yet.</summary>
     public bool MayHaveUsers =>
-        _featureLevel >= FeatureLevel.MembershipChanges
+        _clusterFeatureLevel >= FeatureLevel.MembershipChanges
         || _options.CertificateProvider is not null
         || _options.BackendFactory is not null
         || _bootstrapMachine.Identity.Configuration is { Version: > 0 };
@@ -214,18 +226,18 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     /// <summary>
     /// Completes when the member takes requests, or says why it takes none for now; never, if it ends before.
     /// </summary>
-    public Task Started => _started.Task;
+    public Task Started => _startedSignal.Task;
 
     /// <summary>
     /// Completes when the member has stopped: with null when it was asked to, else with one line that says why.
     /// </summary>
-    public Task<string?> Stopped => _stopped.Task;
+    public Task<string?> Stopped => _stoppedSignal.Task;
 
     /// <summary>Why a peer is refused, in one sentence; null while none is.</summary>
-    public string? PeerRejectionReason => _peerRejections.CurrentReason;
+    public string? PeerRejectionReason => _peerRejectionTracker.CurrentReason;
 
     /// <summary>The longest election time-out: how long a passed barrier shows that the member is ready.</summary>
-    public TimeSpan ElectionTimeout => _options.ElectionTimeoutMax;
+    public TimeSpan ElectionTimeoutMax => _options.ElectionTimeoutMax;
 
     /// <summary>Its number.</summary>
     public int Id => Self.Value;
@@ -240,7 +252,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     {
         lock (_bootstrapLock)
         {
-            LogInitialState();
+            LogInitialBootstrapState();
             if (_bootstrapMachine.IsDiscoveringCluster)
             {
                 _ = RunDiscoveryAsync();
@@ -304,7 +316,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
                 CommandLatencyRecorder.GetOperationName(command),
                 trace,
                 Id,
-                Metrics.Traces
+                Metrics.TraceTimings
             );
         }
 
@@ -357,7 +369,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     /// <summary>What the member shows of itself now; null while it does not run.</summary>
     public async Task<LocalMemberInfo?> GetInfoAsync()
     {
-        if (_lastMemberInfo is null || _stop.IsCancellationRequested)
+        if (_lastMemberInfo is null || _stopSource.IsCancellationRequested)
         {
             return null;
         }
@@ -368,7 +380,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
             return _lastMemberInfo; // Too busy to look: what it last showed.
         }
 
-        await Task.WhenAny(completion.Task, _stopped.Task);
+        await Task.WhenAny(completion.Task, _stoppedSignal.Task);
         return completion.Task.IsCompleted ? await completion.Task : null;
     }
 
@@ -401,17 +413,21 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
         PostInput(new TransferLeadershipInput());
         if (_lastMemberInfo is not null)
         {
-            await Task.WhenAny(_drained.Task, _stopped.Task, Task.Delay(DrainTimeout));
+            await Task.WhenAny(_drainedSignal.Task, _stoppedSignal.Task, Task.Delay(DrainTimeout));
             if (_options.BackendFactory is not null)
             {
                 PostInput(new SnapshotDueInput());
-                await Task.WhenAny(_finalSnapshotSaved.Task, _stopped.Task, Task.Delay(FinalSnapshotTimeout));
+                await Task.WhenAny(
+                    _finalSnapshotSavedSignal.Task,
+                    _stoppedSignal.Task,
+                    Task.Delay(FinalSnapshotTimeout)
+                );
             }
         }
 
-        await _stop.CancelAsync();
+        await _stopSource.CancelAsync();
         await Task.WhenAny(_runTask, Task.Delay(StorageShutdownTimeout)); // A disk that hangs keeps its thread, and the lock of the directory, until it answers or the process ends.
-        _stopped.TrySetResult(null);
+        _stoppedSignal.TrySetResult(null);
         lock (_bootstrapLock)
         {
             _isClosed = true; // Nothing is written or dialed any more for what others say.
@@ -437,10 +453,10 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
 
     private void ReleaseResources()
     {
-        _directory.Dispose();
+        _dataDirectory.Dispose();
         Metrics.Dispose();
-        _eventLoopStop.Dispose();
-        _stop.Dispose();
+        _eventLoopStopSource.Dispose();
+        _stopSource.Dispose();
     }
 
     Handshake IPeerHost.BeginHandshake(MemberId peer)
@@ -448,7 +464,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
         lock (_bootstrapLock)
         {
             UpdateBootstrapStatus();
-            return _bootstrapMachine.CreateOutgoingHandshake(peer, _memberMetadata?.GetPeerIncarnation(peer)) with
+            return _bootstrapMachine.CreateOutgoingHandshake(peer, _memberMetadata?.GetPeerIncarnationRecord(peer)) with
             {
                 PeerAddress = MemberAddress.Format(ConfiguredSelf.PeerEndPoint),
                 ApiAddress = ConfiguredSelf.ApiAddress,
@@ -484,7 +500,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
             UpdateBootstrapStatus();
             rejection = _bootstrapMachine.HandleHandshake(handshake);
             rejection =
-                handshake.MaxFeatureLevel < _featureLevel
+                handshake.MaxFeatureLevel < _clusterFeatureLevel
                     ? new HandshakeRejection(
                         $"Member {handshake.From} runs a version that knows less than this cluster uses. Update it."
                     )
@@ -528,7 +544,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
             PostInput(new PeerRolledBackInput(handshake.From));
         }
 
-        if (_peerRejections.RecordHandshakeResult(handshake.From, rejection))
+        if (_peerRejectionTracker.RecordHandshakeResult(handshake.From, rejection))
         {
             LogPeerRejected(handshake.From.Value, rejection!.Reason, Self.Value, _options.DataDirectory);
         }
@@ -541,23 +557,23 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     void IPeerHost.OnLinkDown(MemberId peer) => PostInput(new PeerDisconnectedInput(peer));
 
     ValueTask IPeerHost.HandleMessageAsync(MemberId from, PeerMessage message) =>
-        _inbox.Writer.WriteAsync(new PeerMessageInput(from, message), _stop.Token);
+        _inbox.Writer.WriteAsync(new PeerMessageInput(from, message), _stopSource.Token);
 
     private void PersistIdentity()
     {
-        if (!ReferenceEquals(_bootstrapMachine.Identity, _directory.Identity))
+        if (!ReferenceEquals(_bootstrapMachine.Identity, _dataDirectory.Identity))
         {
-            _directory.UpdateIdentity(_bootstrapMachine.Identity);
+            _dataDirectory.UpdateIdentity(_bootstrapMachine.Identity);
         }
 
         if (_bootstrapMachine.State != BootstrapState.Bootstrapping)
         {
-            _bootstrapDecided.TrySetResult();
+            _bootstrapDecidedSignal.TrySetResult();
         }
 
         if (
             _bootstrapMachine.State != BootstrapState.Bootstrapped
-            || !_bootstrapped.TrySetResult()
+            || !_bootstrappedSignal.TrySetResult()
             || !_isNewDirectory
             || _options.BackendFactory is not null
         )
@@ -585,7 +601,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     {
         if (rejection is null && _handshakenPeers.Add(peer) && _handshakenPeers.Count == _peerLinks.Count)
         {
-            _allHandshakesCompleted.TrySetResult();
+            _allHandshakesSignal.TrySetResult();
         }
     }
 
@@ -596,7 +612,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
             case BootstrapState.DataLost:
                 LogDataLost(_options.DataDirectory, _bootstrapMachine.DiscoveredClusterId, Self.Value);
                 break;
-            case BootstrapState.NotBootstrapped when _options.Bootstrap:
+            case BootstrapState.NotBootstrapped when _options.AllowsBootstrap:
                 LogBootstrapSkipped(_bootstrapMachine.DiscoveredClusterId, _options.SettingPrefix);
                 break;
             case BootstrapState.DuplicateCluster:
@@ -604,16 +620,16 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
                 break;
             case BootstrapState.Removed:
                 LogRemoved(_options.DataDirectory);
-                _eventLoopStop.Cancel();
+                _eventLoopStopSource.Cancel();
                 break;
             case BootstrapState.Replaced:
-                _eventLoopStop.Cancel();
-                _bootstrapped.TrySetResult(); // An older copy never came that far.
+                _eventLoopStopSource.Cancel();
+                _bootstrappedSignal.TrySetResult(); // An older copy never came that far.
                 PostInput(new WakeUpInput());
                 break;
             case BootstrapState.RolledBack:
                 LogDirectoryRolledBack(_options.DataDirectory);
-                _eventLoopStop.Cancel();
+                _eventLoopStopSource.Cancel();
                 break;
         }
     }
@@ -622,7 +638,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     private Failure? GetNotRunningFailure() =>
         _lastMemberInfo is not null
         && !_isDraining
-        && !_eventLoopStop.IsCancellationRequested
+        && !_eventLoopStopSource.IsCancellationRequested
         && _bootstrapMachine.State != BootstrapState.DuplicateCluster
             ? null
             : new Failure(FailureKind.Unavailable, GetNotRunningReason());
@@ -631,7 +647,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     private Failure? EnqueueRequest(MemberInput request) =>
         GetNotRunningFailure()
         ?? (
-            _backend?.GetUnavailableReason(request) is { } reason ? new Failure(FailureKind.Unavailable, reason)
+            _logBackend?.GetUnavailableReason(request) is { } reason ? new Failure(FailureKind.Unavailable, reason)
             : _inbox.Writer.TryWrite(request) ? null
             : (Failure?)GetEnqueueFailure()
         );
@@ -650,7 +666,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
 
     /// <summary>The loop has ended by itself, which is told in a moment.</summary>
     private bool HasFailed =>
-        _eventLoopStop.IsCancellationRequested
+        _eventLoopStopSource.IsCancellationRequested
         && _bootstrapMachine.State
             is not (
                 BootstrapState.RolledBack
@@ -663,7 +679,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     public string GetNotRunningReason() =>
         (
             _bootstrapMachine.State,
-            _isDraining || _stopped.Task.IsCompleted || _stop.IsCancellationRequested || HasFailed
+            _isDraining || _stoppedSignal.Task.IsCompleted || _stopSource.IsCancellationRequested || HasFailed
         ) switch
         {
             (_, true) => "This member is stopping. Send the request to another member.",
@@ -689,7 +705,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     {
         if (!_inbox.Writer.TryWrite(input))
         {
-            _ = _inbox.Writer.WriteAsync(input, _stop.Token).AsTask(); // Full for a moment: it waits for its place.
+            _ = _inbox.Writer.WriteAsync(input, _stopSource.Token).AsTask(); // Full for a moment: it waits for its place.
         }
     }
 }

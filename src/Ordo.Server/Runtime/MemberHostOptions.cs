@@ -24,7 +24,7 @@ internal sealed record MemberHostOptions : MemberSettings
     public required string DataDirectory { get; init; }
 
     /// <summary>Whether an empty data directory may take part in bootstrapping a cluster.</summary>
-    public bool Bootstrap { get; init; }
+    public bool AllowsBootstrap { get; init; }
 
     /// <summary>
     /// The name that stands for a new cluster together with the list of members; empty where they are to meet first.

@@ -44,34 +44,34 @@ internal sealed class MemberMetrics : IDisposable
     };
 
     private readonly Lock _lock = new();
-    private readonly Histogram<double> _requestDuration;
-    private readonly Histogram<double> _flushDuration;
+    private readonly Histogram<double> _requestDurationHistogram;
+    private readonly Histogram<double> _flushDurationHistogram;
     private MemberStats? _statistics;
     private IReadOnlyList<(int Member, long Applied)> _peerAppliedIndexes = [];
     private long _flushCount;
     private long _flushedBytes;
-    private long _flushMicroseconds;
+    private long _flushTotalMicroseconds;
     private long _flushMaxMicroseconds;
-    private long _stepCount;
-    private long _inputCount;
-    private long _busyRejections;
-    private long _framesSent;
-    private long _bytesSent;
+    private long _eventLoopStepCount;
+    private long _eventLoopInputCount;
+    private long _busyRejectionCount;
+    private long _peerFramesSent;
+    private long _peerBytesSent;
     private long _snapshotCount;
-    private long _snapshotDiskFullErrors;
+    private long _snapshotDiskFullCount;
     private long _corruptionRepairCount;
 
     public MemberMetrics(int member = 0)
     {
         Meter = new Meter(MeterName, ProductVersion.InformationalVersion, [new("member", member)]);
-        _requestDuration = Meter.CreateHistogram(
+        _requestDurationHistogram = Meter.CreateHistogram(
             "ordo.request.duration",
             "s",
             "How long commands and linearizable reads of clients took here, whichever way they came.",
             tags: null,
             DurationBuckets
         );
-        _flushDuration = Meter.CreateHistogram(
+        _flushDurationHistogram = Meter.CreateHistogram(
             "ordo.flush.duration",
             "s",
             "How long each flush of the log took.",
@@ -101,15 +101,15 @@ internal sealed class MemberMetrics : IDisposable
     /// </summary>
     internal Instant ResponseTimestamp { get; set; }
 
-    internal MemberTraceTimings Traces { get; } = new();
+    internal MemberTraceTimings TraceTimings { get; } = new();
 
     /// <summary>Whether somebody wants to know how long requests take: else no clock is read for them.</summary>
-    internal bool IsRequestTimingEnabled => _requestDuration.Enabled;
+    internal bool IsRequestTimingEnabled => _requestDurationHistogram.Enabled;
 
     public long SnapshotCount => Interlocked.Read(ref _snapshotCount);
 
     /// <summary>How many snapshots, own and received ones, could not be written because the disk was full.</summary>
-    public long SnapshotDiskFullCount => Interlocked.Read(ref _snapshotDiskFullErrors);
+    public long SnapshotDiskFullCount => Interlocked.Read(ref _snapshotDiskFullCount);
 
     /// <summary>How often something on the disk was found damaged while the member ran, and written anew.</summary>
     public long CorruptionRepairCount => Interlocked.Read(ref _corruptionRepairCount);
@@ -145,14 +145,14 @@ internal sealed class MemberMetrics : IDisposable
         var microseconds = (long)duration.TotalMicroseconds;
         Interlocked.Increment(ref _flushCount);
         Interlocked.Exchange(ref _flushedBytes, totalBytes);
-        Interlocked.Add(ref _flushMicroseconds, microseconds);
+        Interlocked.Add(ref _flushTotalMicroseconds, microseconds);
         if (microseconds > Interlocked.Read(ref _flushMaxMicroseconds))
         {
             Interlocked.Exchange(ref _flushMaxMicroseconds, microseconds); // One writer: the storage thread.
         }
 
-        RecordSafely(_flushDuration, duration.TotalSeconds);
-        Traces.RecordFlush(duration);
+        RecordSafely(_flushDurationHistogram, duration.TotalSeconds);
+        TraceTimings.RecordFlush(duration);
     }
 
     /// <summary>A request is over. One that the loop never saw took no time.</summary>
@@ -162,33 +162,33 @@ internal sealed class MemberMetrics : IDisposable
         var seconds = Math.Max(0, (ResponseTimestamp - startedAt).TotalSeconds);
         if (error is null)
         {
-            RecordSafely(_requestDuration, seconds, new KeyValuePair<string, object?>("operation", operation));
+            RecordSafely(_requestDurationHistogram, seconds, new KeyValuePair<string, object?>("operation", operation));
         }
         else
         {
-            RecordSafely(_requestDuration, seconds, new("operation", operation), new("error.type", error));
+            RecordSafely(_requestDurationHistogram, seconds, new("operation", operation), new("error.type", error));
         }
     }
 
     internal void RecordEventLoopStep(int inputs)
     {
-        Interlocked.Increment(ref _stepCount);
-        Interlocked.Add(ref _inputCount, inputs);
+        Interlocked.Increment(ref _eventLoopStepCount);
+        Interlocked.Add(ref _eventLoopInputCount, inputs);
     }
 
-    internal void RecordBusyRejection() => Interlocked.Increment(ref _busyRejections);
+    internal void RecordBusyRejection() => Interlocked.Increment(ref _busyRejectionCount);
 
     internal void RecordFramesSent(int frames, int bytes)
     {
-        Interlocked.Add(ref _framesSent, frames);
-        Interlocked.Add(ref _bytesSent, bytes);
+        Interlocked.Add(ref _peerFramesSent, frames);
+        Interlocked.Add(ref _peerBytesSent, bytes);
     }
 
     internal void RecordSnapshotSaved() => Interlocked.Increment(ref _snapshotCount);
 
     internal void RecordCorruptionRepair() => Interlocked.Increment(ref _corruptionRepairCount);
 
-    internal void RecordSnapshotDiskFull() => Interlocked.Increment(ref _snapshotDiskFullErrors);
+    internal void RecordSnapshotDiskFull() => Interlocked.Increment(ref _snapshotDiskFullCount);
 
     // Listeners are the program's, and may throw; the loop and the log's thread must not end by that. As a task that
     // nobody waits for, a listener's exception goes to TaskScheduler.UnobservedTaskException.
@@ -281,7 +281,7 @@ internal sealed class MemberMetrics : IDisposable
         );
         Meter.CreateObservableCounter(
             "ordo.flush",
-            () => Interlocked.Read(ref _flushMicroseconds) / MicrosecondsPerSecond,
+            () => Interlocked.Read(ref _flushTotalMicroseconds) / MicrosecondsPerSecond,
             "s",
             "How long all flushes took together."
         );
@@ -292,16 +292,16 @@ internal sealed class MemberMetrics : IDisposable
             "The longest flush."
         );
         AddCounter("ordo.event_loop.steps", "Steps of the member's event loop.", () =>
-            Interlocked.Read(ref _stepCount)
+            Interlocked.Read(ref _eventLoopStepCount)
         );
         AddCounter("ordo.event_loop.inputs", "Inputs handled by the event loop.", () =>
-            Interlocked.Read(ref _inputCount)
+            Interlocked.Read(ref _eventLoopInputCount)
         );
         AddCounter("ordo.requests.overloaded", "Requests refused because the inbox was full.", () =>
-            Interlocked.Read(ref _busyRejections)
+            Interlocked.Read(ref _busyRejectionCount)
         );
-        AddCounter("ordo.peer.frames_sent", "Frames sent to peers.", () => Interlocked.Read(ref _framesSent));
-        AddCounter("ordo.peer.bytes_sent", "Bytes sent to peers.", () => Interlocked.Read(ref _bytesSent));
+        AddCounter("ordo.peer.frames_sent", "Frames sent to peers.", () => Interlocked.Read(ref _peerFramesSent));
+        AddCounter("ordo.peer.bytes_sent", "Bytes sent to peers.", () => Interlocked.Read(ref _peerBytesSent));
         AddCounter("ordo.snapshots", "Snapshots written.", () => SnapshotCount);
         AddCounter("ordo.snapshots.disk_full", "Snapshots that found no room on the disk.", () =>
             SnapshotDiskFullCount

@@ -15,10 +15,10 @@ internal sealed class PendingRestore : IDisposable
     internal const string MarkerFileName = "restoring";
 
     private readonly IDisk _disk;
-    private readonly StorageLock _lock;
+    private readonly StorageLock _directoryLock;
     private bool _canCancel;
 
-    private PendingRestore(IDisk disk, StorageLock storageLock) => (_disk, _lock) = (disk, storageLock);
+    private PendingRestore(IDisk disk, StorageLock storageLock) => (_disk, _directoryLock) = (disk, storageLock);
 
     /// <summary>Whether a restore into a directory has begun and has not finished.</summary>
     public static bool ExistsInDirectory(string path) => File.Exists(Path.Combine(path, MarkerFileName));
@@ -104,7 +104,7 @@ internal sealed class PendingRestore : IDisposable
         return _canCancel;
     }
 
-    public void Dispose() => _lock.Dispose();
+    public void Dispose() => _directoryLock.Dispose();
 
     private void CreateMarker(string path)
     {

@@ -26,7 +26,7 @@ internal sealed class SerialJobQueue
                 {
                     _isRunning = true;
                     WhenIdle = Task.Factory.StartNew(
-                        Run,
+                        RunWorkerLoop,
                         CancellationToken.None,
                         TaskCreationOptions.LongRunning,
                         TaskScheduler.Default
@@ -36,7 +36,7 @@ internal sealed class SerialJobQueue
         }
     }
 
-    private void Run()
+    private void RunWorkerLoop()
     {
         while (DequeueOrWait() is { } job)
         {

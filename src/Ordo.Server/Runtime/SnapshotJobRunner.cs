@@ -4,7 +4,7 @@ using Ordo.Replication;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>Does the jobs of <see cref="SnapshotJobs"/> beside the loop and beside the log.</summary>
+/// <summary>Does the jobs of <see cref="SnapshotJobFactory"/> beside the loop and beside the log.</summary>
 internal sealed partial class SnapshotJobRunner(
     MemberStorage storage,
     Action<LogIndex> releaseLog,
@@ -17,7 +17,7 @@ internal sealed partial class SnapshotJobRunner(
 {
     private readonly SerialJobQueue _writeQueue = new();
     private readonly SerialJobQueue _readQueue = new();
-    private SnapshotJobs? _snapshotJobs;
+    private SnapshotJobFactory? _snapshotJobs;
     private bool _isDiskFull;
 
     /// <summary>Completes when no snapshot is being worked on; soon after a stop is asked for.</summary>
@@ -25,7 +25,7 @@ internal sealed partial class SnapshotJobRunner(
 
     public void ScheduleJobs(MemberEffects effects)
     {
-        _snapshotJobs ??= new SnapshotJobs(storage, releaseLog, ReportJobResult, stop);
+        _snapshotJobs ??= new SnapshotJobFactory(storage, releaseLog, ReportJobResult, stop);
         _readQueue.Add(_snapshotJobs.GetReadJobs(effects), RunJob);
         _writeQueue.Add(_snapshotJobs.GetWriteJobs(effects), RunJob);
     }

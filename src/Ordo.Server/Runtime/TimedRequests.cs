@@ -51,10 +51,10 @@ internal sealed class ReadLatencyRecorder(IReadCallback caller, Instant startedA
 {
     private const string OperationName = "read";
 
-    public void ReadState(OrdoState state)
+    public void OnReadReady(OrdoState state)
     {
         metrics.RecordRequest(OperationName, error: null, startedAt);
-        caller.ReadState(state);
+        caller.OnReadReady(state);
     }
 
     public void OnFailed(in Failure failure)

@@ -13,7 +13,7 @@ internal sealed class WaitingReads
 
     private readonly Dictionary<string, List<IWaitingRead>> _readsByResourceName = [];
     private int _sweepThreshold = MinSweepThreshold;
-    private OrdoState? _state;
+    private OrdoState? _lastSeenState;
 
     public void Add(string name, IWaitingRead read)
     {
@@ -37,21 +37,21 @@ internal sealed class WaitingReads
     /// </summary>
     public void RerunReadsAffectedByChanges(OrdoState state)
     {
-        if (_readsByResourceName.Count > 0 && !ReferenceEquals(state, _state))
+        if (_readsByResourceName.Count > 0 && !ReferenceEquals(state, _lastSeenState))
         {
-            state.ChangedTopics.UnionWith(_readsByResourceName.Keys);
+            state.ChangedTopicNames.UnionWith(_readsByResourceName.Keys);
         }
 
-        _state = state;
-        foreach (var name in state.ChangedTopics)
+        _lastSeenState = state;
+        foreach (var name in state.ChangedTopicNames)
         {
             if (_readsByResourceName.Remove(name, out var reads))
             {
-                reads.ForEach(read => read.ReadState(state));
+                reads.ForEach(read => read.OnReadReady(state));
             }
         }
 
-        state.ChangedTopics.Clear();
+        state.ChangedTopicNames.Clear();
     }
 
     /// <summary>The member stops: everybody who waits gets a failure.</summary>
@@ -94,7 +94,7 @@ internal sealed class WaitingReadCompletionSource<T>(string name, Func<OrdoState
 {
     public bool IsCompleted => Task.IsCompleted;
 
-    public void ReadState(OrdoState state)
+    public void OnReadReady(OrdoState state)
     {
         if (IsCompleted)
         {

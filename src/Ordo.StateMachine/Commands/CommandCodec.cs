@@ -26,7 +26,7 @@ public static class CommandCodec
         ByteWriter writer,
         Origin origin,
         long timeMs,
-        SessionRequestId? session,
+        SessionRequestId? sessionRequestId,
         Command command,
         long wallClockMs = 0,
         Principal principal = default
@@ -36,7 +36,7 @@ public static class CommandCodec
         ArgumentNullException.ThrowIfNull(command);
         long? wallClock =
             command.RequiredFeatureLevel > FeatureLevel.Initial ? Math.Clamp(wallClockMs, 0, MaxTimeMs) : null;
-        var header = new CommandHeader(origin, timeMs, session, wallClock, principal);
+        var header = new CommandHeader(origin, timeMs, sessionRequestId, wallClock, principal);
         if ((header.Validate() ?? command.Validate()) is { } error)
         {
             throw new ArgumentException(error, nameof(command));
@@ -57,7 +57,7 @@ public static class CommandCodec
         var reader = new ByteReader(command);
         var header = CommandHeader.Read(ref reader);
         var writer = new ByteWriter(command.Length + sizeof(long));
-        (header with { TimeMs = timeMs }).WriteTo(writer);
+        (header with { ClusterTimeMs = timeMs }).WriteTo(writer);
         writer.WriteBytes(command[reader.Position..]);
         return writer.ToArray();
     }
@@ -94,8 +94,8 @@ public static class CommandCodec
 
         envelope = new CommandEnvelope(
             encoded.Header.Origin,
-            encoded.Header.TimeMs,
-            encoded.Header.Session,
+            encoded.Header.ClusterTimeMs,
+            encoded.Header.SessionRequestId,
             encoded.ToCommand(),
             encoded.Header.WallClockMs.GetValueOrDefault(),
             encoded.Header.Principal
@@ -107,8 +107,8 @@ public static class CommandCodec
 /// <summary>One entry of the order in readable form. The time is the proposer's clock in unix milliseconds.</summary>
 public sealed record CommandEnvelope(
     Origin Origin,
-    long TimeMs,
-    SessionRequestId? Session,
+    long ClusterTimeMs,
+    SessionRequestId? SessionRequestId,
     Command Command,
     long WallClockMs = 0,
     Principal Principal = default

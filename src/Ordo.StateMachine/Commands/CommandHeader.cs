@@ -3,21 +3,21 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>The fields that precede every command in the log. They are not part of the request's digest.</summary>
-/// <param name="TimeMs">The cluster time, in Unix milliseconds, or 0 if the leader did not advance it.</param>
+/// <param name="ClusterTimeMs">The cluster time, in Unix milliseconds, or 0 if the leader did not advance it.</param>
 /// <param name="WallClockMs">
 /// The wall clock of the member that received the request, in Unix milliseconds. Commands of the first feature level
 /// do not have it.
 /// </param>
 internal readonly record struct CommandHeader(
     Origin Origin,
-    long TimeMs,
-    SessionRequestId? Session,
+    long ClusterTimeMs,
+    SessionRequestId? SessionRequestId,
     long? WallClockMs,
     Principal Principal
 )
 {
-    private const byte SessionFlag = 1;
-    private const byte WallClockFlag = 2;
+    private const byte HasSessionRequestIdFlag = 1;
+    private const byte HasWallClockFlag = 2;
     private const int PrincipalKindShift = 2;
 
     /// <summary>Returns a message that describes the first invalid field, or null if all are valid.</summary>
@@ -28,9 +28,9 @@ internal readonly record struct CommandHeader(
             return "The origin must have a member, a boot number and a number from 1 on.";
         }
 
-        return TimeMs is < 0 or > CommandCodec.MaxTimeMs || WallClockMs is < 0 or > CommandCodec.MaxTimeMs
+        return ClusterTimeMs is < 0 or > CommandCodec.MaxTimeMs || WallClockMs is < 0 or > CommandCodec.MaxTimeMs
             ? "The time must be 0 to 253402300799999 unix milliseconds (the year 9999)."
-            : Session?.Validate();
+            : SessionRequestId?.Validate();
     }
 
     public void WriteTo(ByteWriter writer)
@@ -38,10 +38,11 @@ internal readonly record struct CommandHeader(
         writer.WriteVarUInt64((ulong)Origin.Member.Value);
         writer.WriteVarUInt64(Origin.Incarnation);
         writer.WriteVarUInt64(Origin.CommandNumber);
-        writer.WriteVarUInt64((ulong)TimeMs);
-        var flags = (Session.HasValue ? SessionFlag : 0) | (WallClockMs.HasValue ? WallClockFlag : 0);
+        writer.WriteVarUInt64((ulong)ClusterTimeMs);
+        var flags =
+            (SessionRequestId.HasValue ? HasSessionRequestIdFlag : 0) | (WallClockMs.HasValue ? HasWallClockFlag : 0);
         writer.WriteByte((byte)(flags | ((int)Principal.Kind << PrincipalKindShift)));
-        Session?.WriteTo(writer);
+        SessionRequestId?.WriteTo(writer);
         if (WallClockMs is { } wallClockMs)
         {
             writer.WriteVarUInt64((ulong)wallClockMs);
@@ -59,8 +60,9 @@ internal readonly record struct CommandHeader(
         );
         var timeMs = (long)reader.ReadVarUInt64();
         var flags = reader.ReadByte();
-        SessionRequestId? session = (flags & SessionFlag) != 0 ? SessionRequestId.Read(ref reader) : null;
-        long? wallClockMs = (flags & WallClockFlag) != 0 ? (long)reader.ReadVarUInt64() : null;
+        SessionRequestId? session =
+            (flags & HasSessionRequestIdFlag) != 0 ? StateMachine.SessionRequestId.Read(ref reader) : null;
+        long? wallClockMs = (flags & HasWallClockFlag) != 0 ? (long)reader.ReadVarUInt64() : null;
         var principal = Principal.Read((PrincipalKind)(flags >> PrincipalKindShift), ref reader);
         var header = new CommandHeader(origin, timeMs, session, wallClockMs, principal);
         if (header.Validate() is not null || principal.Kind > PrincipalKind.Certificate)

@@ -9,7 +9,7 @@ namespace Ordo.StateMachine;
 public readonly record struct CommandResult
 {
     private const int ValidFlagsMask = 0b111;
-    private const int HasTemplateBit = 1 << 7;
+    private const int HasNumberTemplateBit = 1 << 7;
 
     private readonly ReplaySource _replaySource;
 
@@ -38,7 +38,7 @@ public readonly record struct CommandResult
     /// <summary>
     /// Whether the key had its answer before this request. It stays as it was when a session's request is sent again.
     /// </summary>
-    public bool IsReplayedByKey
+    public bool IsReplayedByIdempotencyKey
     {
         get => _replaySource == ReplaySource.IdempotencyKey;
         init => _replaySource = value ? ReplaySource.IdempotencyKey : ReplaySource.None;
@@ -53,12 +53,12 @@ public readonly record struct CommandResult
     /// <summary>
     /// next, publish: the first id or offset given; of a removed name the id that its sequence would have given next.
     /// </summary>
-    public long FirstValue { get; init; }
+    public long FirstIdOrOffset { get; init; }
 
     /// <summary>
     /// next, publish: the last id or offset given. create, set: the id before the next one (start − step at first).
     /// </summary>
-    public long LastValue { get; init; }
+    public long LastIdOrOffset { get; init; }
 
     /// <summary>create, set: the sequence's first id.</summary>
     public long SequenceStart { get; init; }
@@ -67,12 +67,12 @@ public readonly record struct CommandResult
     public long SequenceStep { get; init; }
 
     /// <summary>create, set: how long the sequence keeps keys, in milliseconds.</summary>
-    public long KeyRetentionMs { get; init; }
+    public long IdempotencyKeyRetentionMs { get; init; }
 
     /// <summary>
     /// next, publish with a key: the ordered time, in unix milliseconds, from which on the key is forgotten.
     /// </summary>
-    public long KeyExpiresAtMs { get; init; }
+    public long IdempotencyKeyExpiresAtMs { get; init; }
 
     /// <summary>open session: the session's id.</summary>
     public ulong SessionId { get; init; }
@@ -91,17 +91,17 @@ public readonly record struct CommandResult
         var maskOffset = writer.Length;
         writer.WriteByte(0);
         var fieldMask = 0;
-        fieldMask |= WriteField(writer, FirstValue, 1);
-        fieldMask |= WriteField(writer, LastValue, 1 << 1);
+        fieldMask |= WriteField(writer, FirstIdOrOffset, 1);
+        fieldMask |= WriteField(writer, LastIdOrOffset, 1 << 1);
         fieldMask |= WriteField(writer, SequenceStart, 1 << 2);
         fieldMask |= WriteField(writer, SequenceStep, 1 << 3);
-        fieldMask |= WriteField(writer, KeyRetentionMs, 1 << 4);
-        fieldMask |= WriteField(writer, KeyExpiresAtMs, 1 << 5);
+        fieldMask |= WriteField(writer, IdempotencyKeyRetentionMs, 1 << 4);
+        fieldMask |= WriteField(writer, IdempotencyKeyExpiresAtMs, 1 << 5);
         fieldMask |= WriteField(writer, (long)SessionId, 1 << 6);
         if (NumberTemplate is { } template)
         {
             template.WriteTo(writer);
-            fieldMask |= HasTemplateBit;
+            fieldMask |= HasNumberTemplateBit;
         }
 
         writer.GetWrittenSlice(maskOffset, 1)[0] = (byte)fieldMask;
@@ -115,17 +115,17 @@ public readonly record struct CommandResult
         var result = new CommandResult
         {
             Status = status,
-            IsReplayedByKey = (flags & 1) != 0,
+            IsReplayedByIdempotencyKey = (flags & 1) != 0,
             AlreadyExisted = (flags & 2) != 0,
             IsUserQuotaExceeded = (flags & 4) != 0,
-            FirstValue = ReadField(ref reader, mask, 1),
-            LastValue = ReadField(ref reader, mask, 1 << 1),
+            FirstIdOrOffset = ReadField(ref reader, mask, 1),
+            LastIdOrOffset = ReadField(ref reader, mask, 1 << 1),
             SequenceStart = ReadField(ref reader, mask, 1 << 2),
             SequenceStep = ReadField(ref reader, mask, 1 << 3),
-            KeyRetentionMs = ReadField(ref reader, mask, 1 << 4),
-            KeyExpiresAtMs = ReadField(ref reader, mask, 1 << 5),
+            IdempotencyKeyRetentionMs = ReadField(ref reader, mask, 1 << 4),
+            IdempotencyKeyExpiresAtMs = ReadField(ref reader, mask, 1 << 5),
             SessionId = (ulong)ReadField(ref reader, mask, 1 << 6),
-            NumberTemplate = (mask & HasTemplateBit) != 0 ? NumberTemplate.Read(ref reader) : null,
+            NumberTemplate = (mask & HasNumberTemplateBit) != 0 ? NumberTemplate.Read(ref reader) : null,
         };
         if (flags > ValidFlagsMask || status == CommandStatus.None || !Enum.IsDefined(status))
         {

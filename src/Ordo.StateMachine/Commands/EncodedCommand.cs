@@ -17,14 +17,14 @@ internal readonly ref struct EncodedCommand
     public ReadOnlySpan<byte> Body { get; private init; }
 
     /// <summary>The place of its feature in the state.</summary>
-    public int FeatureIndex => (int)Kind >> 4;
+    public int FeatureModuleIndex => (int)Kind >> 4;
 
     public ByteReader FieldReader => new(Body[1..]);
 
     /// <summary>The sequence or topic that the command is about, or empty if it is about the whole cluster.</summary>
     /// <remarks>The commands of sequences (0), topics (3) and registers (5) all begin with this name.</remarks>
     public ReadOnlySpan<byte> TargetName =>
-        FeatureIndex is 0 or 3 or 5 ? FieldReader.ReadLengthPrefixedBytes() : default;
+        FeatureModuleIndex is 0 or 3 or 5 ? FieldReader.ReadLengthPrefixedBytes() : default;
 
     /// <summary>Reads a whole entry; false when anything in it is malformed, out of its limits or left over.</summary>
     public static bool TryRead(ReadOnlySpan<byte> bytes, out EncodedCommand command)
@@ -37,7 +37,7 @@ internal readonly ref struct EncodedCommand
             Body = bytes[reader.Position..],
             Kind = (CommandKind)reader.ReadByte(),
         };
-        switch (command.FeatureIndex)
+        switch (command.FeatureModuleIndex)
         {
             case 0:
                 SequenceCommandFields.Read(command.Kind, ref reader);
@@ -80,7 +80,7 @@ internal readonly ref struct EncodedCommand
     public Command ToCommand()
     {
         var fields = FieldReader;
-        return FeatureIndex switch
+        return FeatureModuleIndex switch
         {
             0 => SequenceCommandFields.Read(Kind, ref fields).ToCommand(Kind),
             1 => SessionCommandReader.ReadSessionId(Kind, ref fields) is > 0 and var sessionId

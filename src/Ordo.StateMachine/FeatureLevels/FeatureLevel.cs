@@ -19,13 +19,13 @@ public sealed class FeatureLevel : IStateFeature
     public const int MembershipChanges = 3;
 
     /// <summary>Clusters that were restored from a backup.</summary>
-    public const int Restores = 4;
+    public const int BackupRestores = 4;
 
     /// <summary>Numbers as people print them.</summary>
-    public const int Registers = 5;
+    public const int NumberRegisters = 5;
 
     /// <summary>The highest level that this program knows.</summary>
-    public const int MaxSupported = Registers;
+    public const int MaxSupported = NumberRegisters;
 
     private readonly ContentHash _contentHash;
     private FeatureLevelRow? _row; // The first level has none, so that states of before are what they were.
@@ -38,12 +38,12 @@ public sealed class FeatureLevel : IStateFeature
     internal static int GetRequiredLevel(CommandKind kind) =>
         kind switch
         {
-            CommandKind.ReleaseFence => Restores,
+            CommandKind.ReleaseFence => BackupRestores,
             CommandKind.SetQuotas => Initial,
             < CommandKind.Publish => Initial,
             < CommandKind.SetAccess => Topics,
             < CommandKind.CreateRegister => MembershipChanges,
-            _ => Registers,
+            _ => NumberRegisters,
         };
 
     CommandResult IStateFeature.ExecuteCommand(in EncodedCommand command, CommandContext context)

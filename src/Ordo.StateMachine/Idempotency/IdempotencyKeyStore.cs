@@ -29,7 +29,7 @@ internal sealed class IdempotencyKeyStore(ContentHash contentHash, StateLimits l
     {
         contentHash.Add(table.Add(record));
         Count++;
-        quotas.Charge(QuotaResource.Keys, record.OwnerId, MemoryFootprint.ForIdempotencyKey(record.Key.Length));
+        quotas.Charge(QuotaResource.Keys, record.OwnerUserId, MemoryFootprint.ForIdempotencyKey(record.Key.Length));
         if (table.Count == 1)
         {
             ScheduleExpiry(table);
@@ -41,8 +41,8 @@ internal sealed class IdempotencyKeyStore(ContentHash contentHash, StateLimits l
     /// </summary>
     public void RemoveExpired(long timeMs)
     {
-        var remaining = limits.MaxKeysExpiredPerCommand;
-        while (remaining > 0 && _tablesByExpiry.TryPeek(out var table, out var expiry) && expiry.TimeMs <= timeMs)
+        var remaining = limits.MaxIdempotencyKeysExpiredPerCommand;
+        while (remaining > 0 && _tablesByExpiry.TryPeek(out var table, out var expiry) && expiry.ExpiresAtMs <= timeMs)
         {
             do
             {
@@ -76,7 +76,7 @@ internal sealed class IdempotencyKeyStore(ContentHash contentHash, StateLimits l
     }
 
     private void RefundQuota(IdempotencyRecord record) =>
-        quotas.Refund(QuotaResource.Keys, record.OwnerId, MemoryFootprint.ForIdempotencyKey(record.Key.Length));
+        quotas.Refund(QuotaResource.Keys, record.OwnerUserId, MemoryFootprint.ForIdempotencyKey(record.Key.Length));
 
     private void ScheduleExpiry(IdempotencyKeyTable table) =>
         _tablesByExpiry.Enqueue(table, new ExpiryEntry(table.NextExpiryMs, table.ScopeName));
@@ -85,11 +85,11 @@ internal sealed class IdempotencyKeyStore(ContentHash contentHash, StateLimits l
 /// <summary>
 /// When something of a name goes. Time and name alone decide about the order, so that it is the same on every member.
 /// </summary>
-internal readonly record struct ExpiryEntry(long TimeMs, string Name) : IComparable<ExpiryEntry>
+internal readonly record struct ExpiryEntry(long ExpiresAtMs, string Name) : IComparable<ExpiryEntry>
 {
     public int CompareTo(ExpiryEntry other)
     {
-        var byTime = TimeMs.CompareTo(other.TimeMs);
+        var byTime = ExpiresAtMs.CompareTo(other.ExpiresAtMs);
         return byTime != 0 ? byTime : string.CompareOrdinal(Name, other.Name);
     }
 }

@@ -11,14 +11,14 @@ namespace Ordo.StateMachine;
 internal sealed class IdempotencyKeyTable
 {
     private readonly HashSet<IdempotencyRecord> _byKey = new(IdempotencyKeyComparer.Instance);
-    private readonly HashSet<IdempotencyRecord>.AlternateLookup<ReadOnlySpan<byte>> _lookup;
+    private readonly HashSet<IdempotencyRecord>.AlternateLookup<ReadOnlySpan<byte>> _byKeyBytes;
     private readonly KeyExpiryQueue _byExpiry = new();
 
     public IdempotencyKeyTable(string scopeName)
     {
         ScopeName = scopeName;
         HashSeed = ComputeHashSeed(scopeName);
-        _lookup = _byKey.GetAlternateLookup<ReadOnlySpan<byte>>();
+        _byKeyBytes = _byKey.GetAlternateLookup<ReadOnlySpan<byte>>();
     }
 
     /// <summary>The name of its sequence, or that of its topic behind a slash.</summary>
@@ -50,7 +50,7 @@ internal sealed class IdempotencyKeyTable
 
     /// <summary>Finds a key that has not expired.</summary>
     public bool TryFind(ReadOnlySpan<byte> key, long timeMs, out IdempotencyRecord record) =>
-        _lookup.TryGetValue(key, out record) && record.ExpiresAtMs > timeMs;
+        _byKeyBytes.TryGetValue(key, out record) && record.ExpiresAtMs > timeMs;
 
     /// <summary>
     /// Adds a record that expires last, and gives its hash. It takes the place of an expired one of the same key.

@@ -22,7 +22,7 @@ internal readonly struct IdempotencyRecord
     public long ExpiresAtMs => ReadFields().ExpiresAtMs;
 
     /// <summary>The user whose quota the key counts against, or 0.</summary>
-    public ulong OwnerId
+    public ulong OwnerUserId
     {
         get
         {
@@ -92,10 +92,10 @@ internal readonly record struct RequestFingerprint(ulong PackedValue)
     public RequestFingerprint(int count, bool createIfMissing)
         : this(((ulong)count << 1) | (createIfMissing ? 1UL : 0UL)) { }
 
-    private const int CountBits = 20;
-    private const int DateShift = 1 + CountBits;
+    private const int IdCountBits = 20;
+    private const int DateShift = 1 + IdCountBits;
     private const int VoidedShift = DateShift + 20;
-    private const ulong FieldMask = (1 << CountBits) - 1;
+    private const ulong FieldMask = (1 << IdCountBits) - 1;
 
     /// <summary>
     /// The request for numbers of a register; the date is what they got, as a key counts whatever date comes with it.
@@ -103,9 +103,9 @@ internal readonly record struct RequestFingerprint(ulong PackedValue)
     public RequestFingerprint(int count, DateOnly date)
         : this(((ulong)count << 1) | ((ulong)date.DayNumber << DateShift)) { }
 
-    public int Count => (int)((PackedValue >> 1) & FieldMask);
+    public int IdCount => (int)((PackedValue >> 1) & FieldMask);
 
-    public DateOnly Date => DateOnly.FromDayNumber((int)((PackedValue >> DateShift) & FieldMask));
+    public DateOnly DocumentDate => DateOnly.FromDayNumber((int)((PackedValue >> DateShift) & FieldMask));
 
     /// <summary>Whether some number of it became void: whoever asks again must not use it.</summary>
     public bool IsVoided => PackedValue >> VoidedShift == 1;
@@ -113,7 +113,7 @@ internal readonly record struct RequestFingerprint(ulong PackedValue)
     public RequestFingerprint AsVoided => new(PackedValue | (1UL << VoidedShift));
 
     public bool IsValid =>
-        Count is >= 1 and <= SequenceRules.MaxIdsPerCommand
+        IdCount is >= 1 and <= SequenceRules.MaxIdsPerCommand
         && PackedValue >> VoidedShift <= 1
         && (int)((PackedValue >> DateShift) & FieldMask) <= PeriodRule.MaxDate.DayNumber;
 }

@@ -8,16 +8,16 @@ namespace Ordo.StateMachine;
 /// </summary>
 internal sealed class CommandDeduplicationTable(ContentHash contentHash)
 {
-    private readonly LastAppliedCommandRow[] _rows = new LastAppliedCommandRow[MemberId.MaxValue + 1];
-    private int _count;
+    private readonly LastAppliedCommandRow[] _lastAppliedByMember = new LastAppliedCommandRow[MemberId.MaxValue + 1];
+    private int _memberCount;
 
     /// <summary>The last one applied of a member; boot and number are 0 when there was none.</summary>
-    public LastAppliedCommandRow GetLastApplied(MemberId member) => _rows[member.Value];
+    public LastAppliedCommandRow GetLastApplied(MemberId member) => _lastAppliedByMember[member.Value];
 
     /// <summary>Whether the origin is the next one of its member.</summary>
     public ApplyOutcome ClassifyCommand(Origin origin)
     {
-        ref readonly var last = ref _rows[origin.Member.Value];
+        ref readonly var last = ref _lastAppliedByMember[origin.Member.Value];
         if (origin.Incarnation < last.Incarnation)
         {
             return ApplyOutcome.StaleIncarnation;
@@ -34,13 +34,13 @@ internal sealed class CommandDeduplicationTable(ContentHash contentHash)
 
     public void RecordApplied(Origin origin)
     {
-        ref var row = ref _rows[origin.Member.Value];
+        ref var row = ref _lastAppliedByMember[origin.Member.Value];
         var next = new LastAppliedCommandRow(origin.Member, origin.Incarnation, origin.CommandNumber);
         if (row.Member.IsNone)
         {
             row = next;
             contentHash.Add(row);
-            _count++;
+            _memberCount++;
             return;
         }
 
@@ -50,7 +50,7 @@ internal sealed class CommandDeduplicationTable(ContentHash contentHash)
     /// <summary>Other members begin.</summary>
     public void Clear()
     {
-        foreach (ref readonly var row in _rows.AsSpan())
+        foreach (ref readonly var row in _lastAppliedByMember.AsSpan())
         {
             if (!row.Member.IsNone)
             {
@@ -58,15 +58,15 @@ internal sealed class CommandDeduplicationTable(ContentHash contentHash)
             }
         }
 
-        Array.Clear(_rows);
-        _count = 0;
+        Array.Clear(_lastAppliedByMember);
+        _memberCount = 0;
     }
 
     public LastAppliedCommandRow[] CaptureSnapshot()
     {
-        var rows = new LastAppliedCommandRow[_count];
+        var rows = new LastAppliedCommandRow[_memberCount];
         var index = 0;
-        foreach (ref readonly var row in _rows.AsSpan())
+        foreach (ref readonly var row in _lastAppliedByMember.AsSpan())
         {
             if (!row.Member.IsNone)
             {
@@ -80,7 +80,7 @@ internal sealed class CommandDeduplicationTable(ContentHash contentHash)
     /// <summary>Takes a row out of an image; false when it does not come in the order of members.</summary>
     public bool TryLoadSnapshotRecord(in LastAppliedCommandRow row)
     {
-        if (_rows.AsSpan(row.Member.Value).IndexOfAnyExcept(default(LastAppliedCommandRow)) >= 0)
+        if (_lastAppliedByMember.AsSpan(row.Member.Value).IndexOfAnyExcept(default(LastAppliedCommandRow)) >= 0)
         {
             return false;
         }

@@ -24,7 +24,7 @@ internal sealed class Session(SessionRow row)
     public int ResponseCount => _responses.Count;
 
     /// <summary>What the stored responses count against the owner's quota.</summary>
-    public QuotaUsage ResponseUsage { get; private set; }
+    public QuotaUsage ResponseQuotaUsage { get; private set; }
 
     /// <summary>The highest number with an answer. There must be one.</summary>
     public ulong HighestRequestNumber => _responses[^1].RequestNumber;
@@ -46,7 +46,7 @@ internal sealed class Session(SessionRow row)
         _responses.Insert(FindResponseIndex(response.RequestNumber), response);
         var hash = ContentHash.Compute(response.Bytes, Row.Id);
         ResponsesHashSum += hash;
-        ResponseUsage = ResponseUsage.Plus(MemoryFootprint.ForResponse(response.Bytes.Length));
+        ResponseQuotaUsage = ResponseQuotaUsage.Plus(MemoryFootprint.ForResponse(response.Bytes.Length));
         return hash;
     }
 
@@ -66,7 +66,7 @@ internal sealed class Session(SessionRow row)
 
         _responses.RemoveRange(0, count);
         ResponsesHashSum -= hashSum;
-        ResponseUsage = ResponseUsage.Minus(usage);
+        ResponseQuotaUsage = ResponseQuotaUsage.Minus(usage);
         TrimExcessCapacity();
         return (usage, hashSum);
     }
@@ -114,9 +114,13 @@ internal sealed class Session(SessionRow row)
 /// <summary>
 /// One session. It was last used at an ordered time in unix milliseconds, and its client awaits number 1 at first.
 /// </summary>
-/// <param name="OwnerId">The user who opened it, or 0. No other user can use or close it.</param>
-internal readonly record struct SessionRow(ulong Id, long LastUsedMs, ulong LowestPendingRequestNumber, ulong OwnerId)
-    : IStateRecord
+/// <param name="OwnerUserId">The user who opened it, or 0. No other user can use or close it.</param>
+internal readonly record struct SessionRow(
+    ulong Id,
+    long LastUsedMs,
+    ulong LowestPendingRequestNumber,
+    ulong OwnerUserId
+) : IStateRecord
 {
     public void WriteTo(ByteWriter writer)
     {
@@ -124,7 +128,7 @@ internal readonly record struct SessionRow(ulong Id, long LastUsedMs, ulong Lowe
         writer.WriteUInt64(Id);
         writer.WriteUInt64((ulong)LastUsedMs);
         writer.WriteUInt64(LowestPendingRequestNumber);
-        writer.WriteVarUInt64(OwnerId);
+        writer.WriteVarUInt64(OwnerUserId);
     }
 
     public static SessionRow Read(ref ByteReader reader)

@@ -5,7 +5,7 @@ namespace Ordo.StateMachine;
 /// <summary>
 /// The place of a command in its client's session. Answers below the lowest awaited number are dropped (PROMISES 13).
 /// </summary>
-public readonly record struct SessionRequestId(ulong SessionId, ulong RequestNumber, ulong LowestPendingNumber)
+public readonly record struct SessionRequestId(ulong SessionId, ulong RequestNumber, ulong LowestPendingRequestNumber)
 {
     /// <summary>
     /// How many numbers, from the lowest awaited one on, a session may use: all that one client makes members remember.
@@ -15,11 +15,11 @@ public readonly record struct SessionRequestId(ulong SessionId, ulong RequestNum
     /// <summary>
     /// Whether the client runs further ahead of itself than <see cref="WindowSize"/>; such a request is refused.
     /// </summary>
-    public bool IsOutsideWindow => RequestNumber - LowestPendingNumber >= WindowSize;
+    public bool IsOutsideWindow => RequestNumber - LowestPendingRequestNumber >= WindowSize;
 
     /// <summary>One line that says what is wrong, or null.</summary>
     public string? Validate() =>
-        SessionId > 0 && LowestPendingNumber > 0 && RequestNumber >= LowestPendingNumber
+        SessionId > 0 && LowestPendingRequestNumber > 0 && RequestNumber >= LowestPendingRequestNumber
             ? null
             : "The session id and the lowest awaited number must be at least 1, and the request number not below the lowest awaited one.";
 
@@ -27,7 +27,7 @@ public readonly record struct SessionRequestId(ulong SessionId, ulong RequestNum
     {
         writer.WriteVarUInt64(SessionId);
         writer.WriteVarUInt64(RequestNumber);
-        writer.WriteVarUInt64(LowestPendingNumber);
+        writer.WriteVarUInt64(LowestPendingRequestNumber);
     }
 
     /// <summary>Reads what <see cref="WriteTo"/> wrote; the caller checks it.</summary>

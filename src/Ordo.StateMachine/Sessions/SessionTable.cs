@@ -55,12 +55,14 @@ public sealed class SessionTable : IStateFeature
     /// <summary>Opens a session named by the position of its command.</summary>
     private CommandResult OpenSession(CommandContext context)
     {
-        if (_quotas.CheckQuota(QuotaResource.Sessions, context.User, MemoryFootprint.Session) is { } quotaRejection)
+        if (_quotas.CheckQuota(QuotaResource.Sessions, context.User, MemoryFootprint.PerSession) is { } quotaRejection)
         {
             return quotaRejection;
         }
 
-        Add(new SessionRow(context.Position, context.TimeMs, LowestPendingRequestNumber: 1, context.OwnerId));
+        Add(
+            new SessionRow(context.Position, context.ClusterTimeMs, LowestPendingRequestNumber: 1, context.OwnerUserId)
+        );
         return CommandResult.FromStatus(CommandStatus.Ok) with { SessionId = context.Position };
     }
 
@@ -92,7 +94,7 @@ public sealed class SessionTable : IStateFeature
         }
 
         var rejection = CheckRequestNumber(session, request);
-        Touch(session, context.TimeMs, rejection == CommandStatus.None ? request.LowestPendingNumber : 0);
+        Touch(session, context.ClusterTimeMs, rejection == CommandStatus.None ? request.LowestPendingRequestNumber : 0);
         if (rejection == CommandStatus.None && session.TryFindResponse(request.RequestNumber, out var stored))
         {
             result = stored.GetResult(digest);
@@ -145,8 +147,8 @@ public sealed class SessionTable : IStateFeature
     {
         response = default;
         return _byId.TryGetValue(id, out var session)
-            && session.Row.OwnerId == context.OwnerId
-            && !IsIdle(session, context.TimeMs)
+            && session.Row.OwnerUserId == context.OwnerUserId
+            && !IsIdle(session, context.ClusterTimeMs)
             && session.TryFindResponse(number, out response);
     }
 
@@ -199,7 +201,7 @@ public sealed class SessionTable : IStateFeature
         var isValid =
             _byId.Count < _limits.MaxSessions
             && row.Id <= context.Position
-            && row.LastUsedMs <= context.TimeMs
+            && row.LastUsedMs <= context.ClusterTimeMs
             && (_byLastUse.Last is not { } newest || newest.Value.Row.LastUsedMs <= row.LastUsedMs)
             && !_byId.ContainsKey(row.Id);
         if (isValid)
@@ -236,14 +238,14 @@ public sealed class SessionTable : IStateFeature
         _contentHash.Add(session.AddResponse(response));
         _quotas.Charge(
             QuotaResource.Responses,
-            session.Row.OwnerId,
+            session.Row.OwnerUserId,
             MemoryFootprint.ForResponse(response.Bytes.Length)
         );
     }
 
     /// <summary>Ends the sessions of one user.</summary>
     internal void CloseAllOwnedBy(ulong owner) =>
-        _byLastUse.Where(session => session.Row.OwnerId == owner).ToList().ForEach(Remove);
+        _byLastUse.Where(session => session.Row.OwnerUserId == owner).ToList().ForEach(Remove);
 
     /// <summary>Ends all sessions.</summary>
     internal void Clear()
@@ -269,12 +271,12 @@ public sealed class SessionTable : IStateFeature
     /// <summary>Finds a session of the command's user. A session that has been idle too long ends now.</summary>
     private bool TryFindLiveSession(ulong id, CommandContext context, [NotNullWhen(true)] out Session? session)
     {
-        if (!_byId.TryGetValue(id, out session) || session.Row.OwnerId != context.OwnerId)
+        if (!_byId.TryGetValue(id, out session) || session.Row.OwnerUserId != context.OwnerUserId)
         {
             return false;
         }
 
-        if (!IsIdle(session, context.TimeMs))
+        if (!IsIdle(session, context.ClusterTimeMs))
         {
             return true;
         }
@@ -295,7 +297,7 @@ public sealed class SessionTable : IStateFeature
         _contentHash.Replace(ref session.Row, row);
         var (dropped, hashSum) = session.RemoveResponsesBelow(row.LowestPendingRequestNumber);
         _contentHash.Remove(hashSum);
-        _quotas.Refund(QuotaResource.Responses, row.OwnerId, dropped);
+        _quotas.Refund(QuotaResource.Responses, row.OwnerUserId, dropped);
         if (session.LruNode is { Next: not null } node)
         {
             _byLastUse.Remove(node);
@@ -309,15 +311,15 @@ public sealed class SessionTable : IStateFeature
         _byId.Add(row.Id, session);
         session.LruNode = _byLastUse.AddLast(session);
         _contentHash.Add(row);
-        _quotas.Charge(QuotaResource.Sessions, row.OwnerId, MemoryFootprint.Session);
+        _quotas.Charge(QuotaResource.Sessions, row.OwnerUserId, MemoryFootprint.PerSession);
     }
 
     private void Remove(Session session)
     {
         _contentHash.Remove(session.Row);
         _contentHash.Remove(session.ResponsesHashSum);
-        _quotas.Refund(QuotaResource.Responses, session.Row.OwnerId, session.ResponseUsage);
-        _quotas.Refund(QuotaResource.Sessions, session.Row.OwnerId, MemoryFootprint.Session);
+        _quotas.Refund(QuotaResource.Responses, session.Row.OwnerUserId, session.ResponseQuotaUsage);
+        _quotas.Refund(QuotaResource.Sessions, session.Row.OwnerUserId, MemoryFootprint.PerSession);
         _byId.Remove(session.Row.Id);
         _byLastUse.Remove(session.LruNode!);
         session.LruNode = null;

@@ -5,20 +5,20 @@ namespace Ordo.StateMachine;
 /// <summary>
 /// Where the state stands: the position and time of the last command applied, and the chain over all results so far.
 /// </summary>
-internal readonly record struct ApplyProgressRow(ulong Position, long TimeMs, ulong ChainHash) : IStateRecord
+internal readonly record struct ApplyProgressRow(ulong Position, long ClusterTimeMs, ulong ChainHash) : IStateRecord
 {
     public void WriteTo(ByteWriter writer)
     {
         writer.WriteByte((byte)RecordKind.ApplyProgress);
         writer.WriteUInt64(Position);
-        writer.WriteUInt64((ulong)TimeMs);
+        writer.WriteUInt64((ulong)ClusterTimeMs);
         writer.WriteUInt64(ChainHash);
     }
 
     public static ApplyProgressRow Read(ref ByteReader reader)
     {
         var row = new ApplyProgressRow(reader.ReadUInt64(), (long)reader.ReadUInt64(), reader.ReadUInt64());
-        if (row.TimeMs is < 0 or > CommandCodec.MaxTimeMs)
+        if (row.ClusterTimeMs is < 0 or > CommandCodec.MaxTimeMs)
         {
             reader.MarkFailed();
         }
@@ -29,12 +29,12 @@ internal readonly record struct ApplyProgressRow(ulong Position, long TimeMs, ul
 
 /// <summary>The context in which a command is executed.</summary>
 /// <param name="Position">The command's position among all applied commands.</param>
-/// <param name="TimeMs">The cluster time, in Unix milliseconds.</param>
+/// <param name="ClusterTimeMs">The cluster time, in Unix milliseconds.</param>
 /// <param name="User">The command's user. It is null for the system, and in a cluster without users.</param>
-internal readonly record struct CommandContext(ulong Position, long TimeMs, AccessUser? User = null)
+internal readonly record struct CommandContext(ulong Position, long ClusterTimeMs, AccessUser? User = null)
 {
     /// <summary>The owner of the records that the command creates, or 0 if they have none.</summary>
-    public ulong OwnerId => User?.Id ?? 0;
+    public ulong OwnerUserId => User?.Id ?? 0;
 
     /// <summary>Returns whether the command may create or reconfigure the sequence or topic with this name.</summary>
     public bool IsAdminOf(string name) => User is null || User.HasPermission(Permission.Admin, name);

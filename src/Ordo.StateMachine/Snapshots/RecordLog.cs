@@ -21,7 +21,7 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
     public int Count { get; private set; }
 
     /// <summary>What the messages take, in bytes.</summary>
-    public long Bytes { get; private set; }
+    public long SizeBytes { get; private set; }
 
     public long NextOffset => FirstOffset + Count;
 
@@ -53,19 +53,19 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
                 _blocks[^1] = _blocks[^1].CloneFromOffset(FirstOffset);
             }
 
-            var size = (int)Math.Clamp(Bytes, minBlockBytes, MaxBlockBytes); // So blocks take no more than twice what is kept.
+            var size = (int)Math.Clamp(SizeBytes, minBlockBytes, MaxBlockBytes); // So blocks take no more than twice what is kept.
             _blocks.Add(new RecordBlock(NextOffset, Math.Max(size, record.Length)));
         }
 
         _blocks[^1].Add(record);
         Count++;
-        Bytes += record.Length;
+        SizeBytes += record.Length;
     }
 
     /// <summary>Lets the first message go. There must be one.</summary>
     public void RemoveFirst()
     {
-        Bytes -= this[FirstOffset].Length;
+        SizeBytes -= this[FirstOffset].Length;
         FirstOffset++;
         Count--;
         if (FirstOffset == _blocks[0].NextOffset)
@@ -74,7 +74,7 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
         }
 
         // Quotas count only the remaining records, so a log that has shrunk must not keep a large block alive.
-        if (_blocks.Count > 0 && _blocks[0].CapacityBytes > 2 * Math.Max(Bytes, minBlockBytes))
+        if (_blocks.Count > 0 && _blocks[0].CapacityBytes > 2 * Math.Max(SizeBytes, minBlockBytes))
         {
             _blocks[0] = _blocks[0].CloneFromOffset(FirstOffset);
         }
@@ -119,15 +119,15 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
     {
         private readonly byte[] _bytes = GC.AllocateUninitializedArray<byte>(size);
         private int[] _recordEnds = new int[4];
-        private volatile int _count;
+        private volatile int _recordCount;
 
         public long FirstOffset => first;
 
-        public long NextOffset => first + _count;
+        public long NextOffset => first + _recordCount;
 
         public int CapacityBytes => _bytes.Length;
 
-        public int UnusedBytes => _bytes.Length - GetEndOffset(_count);
+        public int UnusedBytes => _bytes.Length - GetEndOffset(_recordCount);
 
         public bool HasCapacity(int length) => UnusedBytes >= length;
 
@@ -136,7 +136,7 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
         public RecordBlock CloneFromOffset(long offset)
         {
             var from = Math.Max(offset, first);
-            var copy = new RecordBlock(from, GetEndOffset(_count) - GetEndOffset((int)(from - first)));
+            var copy = new RecordBlock(from, GetEndOffset(_recordCount) - GetEndOffset((int)(from - first)));
             for (var next = from; next < NextOffset; next++)
             {
                 copy.Add(GetRecord(next).Span);
@@ -154,15 +154,15 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
 
         public void Add(ReadOnlySpan<byte> record)
         {
-            var start = GetEndOffset(_count);
+            var start = GetEndOffset(_recordCount);
             record.CopyTo(_bytes.AsSpan(start));
-            if (_count == _recordEnds.Length)
+            if (_recordCount == _recordEnds.Length)
             {
                 Array.Resize(ref _recordEnds, _recordEnds.Length * 2);
             }
 
-            _recordEnds[_count] = start + record.Length;
-            _count++;
+            _recordEnds[_recordCount] = start + record.Length;
+            _recordCount++;
         }
 
         private int GetEndOffset(int count) => count == 0 ? 0 : _recordEnds[count - 1];

@@ -37,7 +37,7 @@ public sealed class StateSnapshot
 
     public ulong Position => _applyProgress.Position;
 
-    public long TimeMs => _applyProgress.TimeMs;
+    public long ClusterTimeMs => _applyProgress.ClusterTimeMs;
 
     public StateHash Hash { get; }
 

@@ -84,7 +84,7 @@ public sealed partial class MemoryDisk
         _partialFlushRandom = null;
     }
 
-    private void CountOperationOrFail()
+    private void CountOperationAndThrowIfFailed()
     {
         OperationCount++;
         if (_operationsUntilFailure-- <= 0)
@@ -98,7 +98,7 @@ public sealed partial class MemoryDisk
 
     private void WriteFile(MemoryFile file, string name, long offset, ReadOnlySpan<byte> bytes)
     {
-        CountOperationOrFail();
+        CountOperationAndThrowIfFailed();
         if (_writesUntilFailure >= 0 && _writesUntilFailure-- == 0)
         {
             file.Write(offset, bytes[..Math.Min(_partialWriteBytes, bytes.Length)]);
@@ -118,7 +118,7 @@ public sealed partial class MemoryDisk
 
     private void FlushFile(MemoryFile file, string name)
     {
-        CountOperationOrFail();
+        CountOperationAndThrowIfFailed();
         if (ShouldFailFlush())
         {
             file.SimulateFailedFlush(_partialFlushRandom);

@@ -10,7 +10,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
 {
     private readonly Lock _lock = new();
     private readonly List<DirectoryEntryChange> _unflushedDirectoryChanges = [];
-    private readonly HashSet<string> _lockedFiles = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _lockedFileNames = new(StringComparer.Ordinal);
     private SortedDictionary<string, MemoryFile> _files = new(StringComparer.Ordinal);
     private SortedDictionary<string, MemoryFile> _durableFiles = new(StringComparer.Ordinal);
     private int _processIncarnation;
@@ -48,7 +48,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     {
         lock (_lock)
         {
-            CountOperationOrFail();
+            CountOperationAndThrowIfFailed();
             if (_files.ContainsKey(name))
             {
                 throw new IOException($"'{name}' exists.");
@@ -72,7 +72,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     {
         lock (_lock)
         {
-            CountOperationOrFail();
+            CountOperationAndThrowIfFailed();
             ApplyDirectoryChange(new DirectoryEntryChange(to, GetFile(from)));
         }
     }
@@ -81,7 +81,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     {
         lock (_lock)
         {
-            CountOperationOrFail();
+            CountOperationAndThrowIfFailed();
             if (_files.TryGetValue(name, out var file))
             {
                 ApplyDirectoryChange(new DirectoryEntryChange(null, file));
@@ -95,7 +95,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     {
         lock (_lock)
         {
-            CountOperationOrFail();
+            CountOperationAndThrowIfFailed();
             if (ShouldFailFlush())
             {
                 throw new IOException("Injected: the flush of the directory fails.");
@@ -110,7 +110,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     {
         lock (_lock)
         {
-            return _lockedFiles.Add(name) ? new FileLock(this, name, _processIncarnation) : null;
+            return _lockedFileNames.Add(name) ? new FileLock(this, name, _processIncarnation) : null;
         }
     }
 
@@ -122,7 +122,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
         lock (_lock)
         {
             _processIncarnation++;
-            _lockedFiles.Clear();
+            _lockedFileNames.Clear();
             ClearFaults();
         }
     }
@@ -199,7 +199,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
             {
                 if (incarnation == disk._processIncarnation)
                 {
-                    disk._lockedFiles.Remove(name);
+                    disk._lockedFileNames.Remove(name);
                 }
             }
         }
@@ -251,7 +251,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
             lock (disk._lock)
             {
                 ThrowIfProcessEnded();
-                disk.CountOperationOrFail();
+                disk.CountOperationAndThrowIfFailed();
                 file.SetLength(length);
             }
         }

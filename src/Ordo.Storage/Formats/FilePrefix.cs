@@ -10,9 +10,12 @@ internal sealed record FilePrefix(ulong Magic, uint Version)
 {
     public const int Size = 16;
 
-    public static readonly FilePrefix Segment = new(BinaryPrimitives.ReadUInt64LittleEndian("ORDO-WAL"u8), 2);
-    public static readonly FilePrefix Snapshot = new(BinaryPrimitives.ReadUInt64LittleEndian("ORDOSNAP"u8), 2);
-    public static readonly FilePrefix AtomicFile = new(BinaryPrimitives.ReadUInt64LittleEndian("ORDOFILE"u8), 2);
+    public static readonly FilePrefix SegmentFilePrefix = new(BinaryPrimitives.ReadUInt64LittleEndian("ORDO-WAL"u8), 2);
+    public static readonly FilePrefix SnapshotFilePrefix = new(
+        BinaryPrimitives.ReadUInt64LittleEndian("ORDOSNAP"u8),
+        2
+    );
+    public static readonly FilePrefix AtomicFilePrefix = new(BinaryPrimitives.ReadUInt64LittleEndian("ORDOFILE"u8), 2);
 
     public void Write(Span<byte> header)
     {

@@ -62,9 +62,9 @@ public sealed class IdentityMismatchException(string file, StorageIdentity actua
         $"'{file}' belongs to {actual}, not to {expected}: start with the directory of this member."
     )
 {
-    public StorageIdentity Actual { get; } = actual;
+    public StorageIdentity ActualIdentity { get; } = actual;
 
-    public StorageIdentity Expected { get; } = expected;
+    public StorageIdentity ExpectedIdentity { get; } = expected;
 }
 
 /// <summary>Somebody else works in the directory.</summary>

@@ -19,12 +19,12 @@ public static class AtomicFile
         ArgumentNullException.ThrowIfNull(disk);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(content.Length, MaxBytes);
         var bytes = new byte[HeaderSize + content.Length];
-        FilePrefix.AtomicFile.Write(bytes);
+        FilePrefix.AtomicFilePrefix.Write(bytes);
         BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(FilePrefix.Size), content.Length);
         content.CopyTo(bytes.AsSpan(HeaderSize));
         BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(FilePrefix.Size + 4), ComputeChecksum(bytes));
 
-        var temporary = TemporaryFile.GetName(name);
+        var temporary = TemporaryFileName.GetName(name);
         disk.DeleteFile(temporary);
         using (var file = disk.CreateFile(temporary))
         {
@@ -48,7 +48,7 @@ public static class AtomicFile
         using var file = disk.OpenFile(name, FileAccess.Read);
         var bytes = new byte[Math.Min(file.Length, HeaderSize + MaxBytes)];
         var read = file.Read(0, bytes);
-        if (!FilePrefix.AtomicFile.IsValid(bytes.AsSpan(0, read), name))
+        if (!FilePrefix.AtomicFilePrefix.IsValid(bytes.AsSpan(0, read), name))
         {
             throw new CorruptAtomicFileException(name, 0, "it does not start as such a file does");
         }
@@ -73,7 +73,7 @@ public static class AtomicFile
 /// <summary>
 /// The names of files that are still being written. One that is found at start was never finished and is removed.
 /// </summary>
-internal static class TemporaryFile
+internal static class TemporaryFileName
 {
     private const string Suffix = ".tmp";
 

@@ -23,7 +23,7 @@ public sealed record ScannedRecord(
 ) : LogScanItem(FileName, Offset);
 
 /// <summary>The log ends here, and the next record will be written here.</summary>
-/// <param name="TornBytes">
+/// <param name="TornTailBytes">
 /// How many bytes from here on are not what an unused rest holds. Opening the log zeros them.
 /// </param>
 /// <param name="HasPartialRecord">
@@ -33,7 +33,7 @@ public sealed record LogEndItem(
     string FileName,
     long Offset,
     ulong NextRecordNumber,
-    long TornBytes,
+    long TornTailBytes,
     bool HasPartialRecord
 ) : LogScanItem(FileName, Offset);
 

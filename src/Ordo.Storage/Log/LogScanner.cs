@@ -8,7 +8,7 @@ namespace Ordo.Storage;
 internal sealed class LogScanner
 {
     private readonly IDisk _disk;
-    private readonly List<Segment> _segments = [];
+    private readonly List<SegmentInfo> _segments = [];
     private byte[] _segmentBuffer = [];
 
     /// <summary>Reads and checks the headers of all segments.</summary>
@@ -23,7 +23,7 @@ internal sealed class LogScanner
     public StorageException? HeaderError { get; }
 
     /// <summary>The segments with sound headers, oldest first, without a gap.</summary>
-    public IReadOnlyList<Segment> Segments => _segments;
+    public IReadOnlyList<SegmentInfo> Segments => _segments;
 
     /// <summary>The bytes of the segment that was read last.</summary>
     public ReadOnlySpan<byte> LastSegmentContent => _segmentBuffer.AsSpan(0, (int)_segments[^1].Header.SegmentBytes);
@@ -70,7 +70,7 @@ internal sealed class LogScanner
         }
     }
 
-    private static void VerifySegmentContinuity(Segment segment, int offset, ulong number, Segment next)
+    private static void VerifySegmentContinuity(SegmentInfo segment, int offset, ulong number, SegmentInfo next)
     {
         if (number < next.Header.FirstRecordNumber)
         {
@@ -91,7 +91,7 @@ internal sealed class LogScanner
         }
     }
 
-    private LogEndItem VerifyTail(Segment segment, int offset, ulong number)
+    private LogEndItem VerifyTail(SegmentInfo segment, int offset, ulong number)
     {
         var bytes = LastSegmentContent;
         var seed = segment.Header.ChecksumSeed;
@@ -124,7 +124,7 @@ internal sealed class LogScanner
             && record.IsPayloadValid(bytes, offset);
     }
 
-    private void LoadSegment(Segment segment)
+    private void LoadSegment(SegmentInfo segment)
     {
         var length = (int)segment.Header.SegmentBytes;
         if (_segmentBuffer.Length < length)
@@ -195,9 +195,9 @@ internal sealed class LogScanner
             );
         }
 
-        _segments.Add(new Segment(file, header));
+        _segments.Add(new SegmentInfo(file, header));
         return null;
     }
 
-    internal readonly record struct Segment(string FileName, SegmentHeader Header);
+    internal readonly record struct SegmentInfo(string FileName, SegmentHeader Header);
 }

@@ -8,25 +8,25 @@ internal sealed class RecordVerifier(string file, SegmentHeader segment)
     private readonly uint _checksumSeed = segment.ChecksumSeed;
     private RecordHeader _recordHeader;
     private int _recordOffset; // Of the record that is being read;
-    private int _remainingBytes = -1; // so much of it is still to come. Less than 0: none is begun.
-    private uint _checksum;
+    private int _remainingRecordBytes = -1; // so much of it is still to come. Less than 0: none is begun.
+    private uint _runningChecksum;
 
     /// <summary>The next record that is to begin.</summary>
     public ulong NextRecordNumber { get; private set; } = segment.FirstRecordNumber;
 
     /// <summary>Where the next piece is to begin.</summary>
-    public int Offset { get; private set; } = SegmentHeader.Size;
+    public int NextReadOffset { get; private set; } = SegmentHeader.Size;
 
-    public bool IsInsideRecord => _remainingBytes >= 0;
+    public bool IsInsideRecord => _remainingRecordBytes >= 0;
 
     /// <summary>
-    /// Takes the bytes from <see cref="Offset"/> on, as far as they belong to records before <paramref name="endRecordNumber"/>.
+    /// Takes the bytes from <see cref="NextReadOffset"/> on, as far as they belong to records before <paramref name="endRecordNumber"/>.
     /// </summary>
     public void Verify(ReadOnlySpan<byte> bytes, ulong endRecordNumber)
     {
         if (bytes.Length < (IsInsideRecord ? 1 : RecordHeader.Size))
         {
-            throw new CorruptLogException(file, Offset, "the file ends there");
+            throw new CorruptLogException(file, NextReadOffset, "the file ends there");
         }
 
         while (IsInsideRecord || (NextRecordNumber < endRecordNumber && bytes.Length >= RecordHeader.Size))
@@ -37,12 +37,12 @@ internal sealed class RecordVerifier(string file, SegmentHeader segment)
                 bytes = bytes[RecordHeader.Size..];
             }
 
-            var count = Math.Min(_remainingBytes, bytes.Length);
-            _checksum = Crc32C.Compute(bytes[..count], _checksum);
+            var count = Math.Min(_remainingRecordBytes, bytes.Length);
+            _runningChecksum = Crc32C.Compute(bytes[..count], _runningChecksum);
             bytes = bytes[count..];
-            Offset += count;
-            _remainingBytes -= count;
-            if (_remainingBytes > 0)
+            NextReadOffset += count;
+            _remainingRecordBytes -= count;
+            if (_remainingRecordBytes > 0)
             {
                 return;
             }
@@ -53,28 +53,34 @@ internal sealed class RecordVerifier(string file, SegmentHeader segment)
 
     private void BeginRecord(ReadOnlySpan<byte> bytes)
     {
-        _recordOffset = Offset;
+        _recordOffset = NextReadOffset;
         if (
-            !RecordHeader.TryRead(bytes, Offset, segment.SegmentBytes - Offset, _checksumSeed, out _recordHeader)
+            !RecordHeader.TryRead(
+                bytes,
+                NextReadOffset,
+                segment.SegmentBytes - NextReadOffset,
+                _checksumSeed,
+                out _recordHeader
+            )
             || _recordHeader.RecordNumber != NextRecordNumber
         )
         {
             throw CreateCorruptRecordException();
         }
 
-        Offset += RecordHeader.Size;
-        _remainingBytes = _recordHeader.RecordBytes - RecordHeader.Size;
-        _checksum = 0;
+        NextReadOffset += RecordHeader.Size;
+        _remainingRecordBytes = _recordHeader.RecordBytes - RecordHeader.Size;
+        _runningChecksum = 0;
     }
 
     private void EndRecord()
     {
-        if (_checksum != _recordHeader.PayloadChecksum)
+        if (_runningChecksum != _recordHeader.PayloadChecksum)
         {
             throw CreateCorruptRecordException();
         }
 
-        _remainingBytes = -1;
+        _remainingRecordBytes = -1;
         NextRecordNumber++;
     }
 

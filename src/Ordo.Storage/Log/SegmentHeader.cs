@@ -42,7 +42,7 @@ internal readonly record struct SegmentHeader(
 
     public void Write(Span<byte> bytes)
     {
-        FilePrefix.Segment.Write(bytes);
+        FilePrefix.SegmentFilePrefix.Write(bytes);
         Identity.Write(bytes[IdentityOffset..]);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes[GenerationOffset..], Generation);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes[FirstRecordNumberOffset..], FirstRecordNumber);
@@ -55,7 +55,7 @@ internal readonly record struct SegmentHeader(
     {
         header = default;
         if (
-            !FilePrefix.Segment.IsValid(bytes, file)
+            !FilePrefix.SegmentFilePrefix.IsValid(bytes, file)
             || bytes.Length < Size
             || BinaryPrimitives.ReadUInt32LittleEndian(bytes[ChecksumOffset..]) != ComputeChecksum(bytes)
         )

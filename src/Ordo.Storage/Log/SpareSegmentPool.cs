@@ -8,13 +8,13 @@ internal sealed class SpareSegmentPool : IDisposable
     /// <summary>
     /// What one step writes and flushes: about a millisecond, so that a record that arrives meanwhile hardly waits.
     /// </summary>
-    private const int ChunkBytes = 1024 * 1024;
+    private const int PreallocationChunkBytes = 1024 * 1024;
 
-    private static readonly byte[] Zeros = new byte[ChunkBytes];
+    private static readonly byte[] Zeros = new byte[PreallocationChunkBytes];
 
     private readonly IDisk _disk;
     private readonly int _segmentBytes;
-    private readonly Queue<string> _readyFiles = [];
+    private readonly Queue<string> _readyFileNames = [];
     private ulong _nextFileNumber;
     private string? _preallocatingFileName;
     private IDiskFile? _preallocatingFile;
@@ -35,9 +35,9 @@ internal sealed class SpareSegmentPool : IDisposable
         }
     }
 
-    public bool HasSpare => _readyFiles.Count > 0;
+    public bool HasSpare => _readyFileNames.Count > 0;
 
-    public long DiskBytes => ((long)_readyFiles.Count * _segmentBytes) + _preallocatedBytes;
+    public long DiskUsageBytes => ((long)_readyFileNames.Count * _segmentBytes) + _preallocatedBytes;
 
     /// <summary>Does one step of what is left to do.</summary>
     public SpareSegmentState Preallocate()
@@ -69,7 +69,7 @@ internal sealed class SpareSegmentPool : IDisposable
     /// </summary>
     public IDiskFile ActivateSpare(SegmentHeader header)
     {
-        var spare = _readyFiles.Dequeue();
+        var spare = _readyFileNames.Dequeue();
         var file = _disk.OpenFile(spare);
         Span<byte> bytes = stackalloc byte[SegmentHeader.Size];
         header.Write(bytes);
@@ -85,12 +85,12 @@ internal sealed class SpareSegmentPool : IDisposable
     /// </summary>
     public void Recycle(string segment, long segmentBytes, bool isIntact)
     {
-        if (isIntact && _readyFiles.Count < WalOptions.MaxSpareSegments && segmentBytes == _segmentBytes)
+        if (isIntact && _readyFileNames.Count < WalOptions.MaxSpareSegments && segmentBytes == _segmentBytes)
         {
             AbortPreallocation();
             var spare = SegmentFileName.ForSpare(_nextFileNumber++);
             _disk.RenameFile(segment, spare);
-            _readyFiles.Enqueue(spare);
+            _readyFileNames.Enqueue(spare);
         }
         else
         {
@@ -105,10 +105,10 @@ internal sealed class SpareSegmentPool : IDisposable
     private void ReuseOrDelete(string name)
     {
         using var file = _disk.OpenFile(name);
-        if (file.Length == _segmentBytes && _readyFiles.Count < WalOptions.MaxSpareSegments)
+        if (file.Length == _segmentBytes && _readyFileNames.Count < WalOptions.MaxSpareSegments)
         {
             MakeLengthDurable(file);
-            _readyFiles.Enqueue(name);
+            _readyFileNames.Enqueue(name);
         }
         else
         {
@@ -130,7 +130,7 @@ internal sealed class SpareSegmentPool : IDisposable
     {
         _preallocatingFileName ??= SegmentFileName.ForSpare(_nextFileNumber++);
         _preallocatingFile ??= _disk.CreateFile(_preallocatingFileName);
-        var count = Math.Min(ChunkBytes, _segmentBytes - _preallocatedBytes);
+        var count = Math.Min(PreallocationChunkBytes, _segmentBytes - _preallocatedBytes);
         _preallocatingFile.Write(_preallocatedBytes, Zeros.AsSpan(0, count));
         _preallocatingFile.Flush();
         _preallocatedBytes += count;
@@ -140,7 +140,7 @@ internal sealed class SpareSegmentPool : IDisposable
         }
 
         _preallocatingFile.Dispose();
-        _readyFiles.Enqueue(_preallocatingFileName);
+        _readyFileNames.Enqueue(_preallocatingFileName);
         ResetPreallocation();
         return SpareSegmentState.Ready;
     }

@@ -34,7 +34,7 @@ public sealed record WalOptions
     /// <summary>
     /// What <see cref="WriteAheadLog.HasCapacityFor"/> keeps back on a full disk: several hundred records of term and vote.
     /// </summary>
-    public int ReserveBytes { get; init; } = 64 * 1024;
+    public int DiskFullReserveBytes { get; init; } = 64 * 1024;
 
     internal void Validate()
     {
@@ -52,10 +52,10 @@ public sealed record WalOptions
             );
         }
 
-        if (ReserveBytes < 0 || ReserveBytes > SegmentBytes / 2)
+        if (DiskFullReserveBytes < 0 || DiskFullReserveBytes > SegmentBytes / 2)
         {
             throw new ArgumentException(
-                $"{nameof(ReserveBytes)} is {ReserveBytes}: at most half of {nameof(SegmentBytes)}."
+                $"{nameof(DiskFullReserveBytes)} is {DiskFullReserveBytes}: at most half of {nameof(SegmentBytes)}."
             );
         }
     }

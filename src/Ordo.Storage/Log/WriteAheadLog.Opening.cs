@@ -110,7 +110,7 @@ public sealed partial class WriteAheadLog
     {
         const int ChunkBytes = 64 * 1024;
         var zeros = new byte[ChunkBytes];
-        var tail = segment.Slice((int)end.Offset, (int)end.TornBytes);
+        var tail = segment.Slice((int)end.Offset, (int)end.TornTailBytes);
         for (var offset = 0; offset < tail.Length; offset += ChunkBytes)
         {
             var chunk = tail.Slice(offset, Math.Min(ChunkBytes, tail.Length - offset));

@@ -21,16 +21,16 @@ public sealed partial class WriteAheadLog
         foreach (var name in _disk.ListFiles().Where(static name => SegmentFileName.TryParseSegment(name, out _)))
         {
             using var file = _disk.OpenFile(name, FileAccess.Read);
-            var header = ReadHeader(name);
+            var header = ReadSegmentHeader(name);
             var verifier = new RecordVerifier(name, header);
             while (
                 GetEndRecordNumber(header) is var end && (verifier.IsInsideRecord || verifier.NextRecordNumber < end)
             )
             {
-                var offset = verifier.Offset;
+                var offset = verifier.NextReadOffset;
                 var count = ReadOrThrowCorrupt(file, name, offset, buffer);
                 verifier.Verify(buffer.AsSpan(0, count), end);
-                file.DropPageCache(offset, verifier.Offset - offset); // So that the next look is at the disk, and not at the system's memory.
+                file.DropPageCache(offset, verifier.NextReadOffset - offset); // So that the next look is at the disk, and not at the system's memory.
                 yield return count;
             }
         }
@@ -50,10 +50,10 @@ public sealed partial class WriteAheadLog
         Interlocked.MemoryBarrier(); // What is flushed later may be in the next segment.
         return segment.Generation == ActiveSegmentGeneration
             ? flushed + 1
-            : ReadHeader(SegmentFileName.ForSegment(segment.Generation + 1)).FirstRecordNumber;
+            : ReadSegmentHeader(SegmentFileName.ForSegment(segment.Generation + 1)).FirstRecordNumber;
     }
 
-    private SegmentHeader ReadHeader(string name)
+    private SegmentHeader ReadSegmentHeader(string name)
     {
         var bytes = new byte[SegmentHeader.Size];
         using var file = _disk.OpenFile(name, FileAccess.Read);

@@ -21,7 +21,7 @@ public sealed partial class WriteAheadLog : IDisposable
     private readonly StorageIdentity _identity;
     private readonly WalOptions _options;
     private readonly SpareSegmentPool _spareSegments;
-    private readonly Queue<LogScanner.Segment> _closedSegments = new();
+    private readonly Queue<LogScanner.SegmentInfo> _closedSegments = new();
     private readonly ByteWriter _recordBuffer = new(4096);
     private SegmentWriter? _activeSegment;
     private IOException? _failure;
@@ -47,10 +47,10 @@ public sealed partial class WriteAheadLog : IDisposable
     public ulong OldestSegmentGeneration =>
         _closedSegments.TryPeek(out var oldest) ? oldest.Header.Generation : ActiveSegmentGeneration;
 
-    public long DiskBytes =>
+    public long DiskUsageBytes =>
         _closedSegments.Sum(segment => segment.Header.SegmentBytes)
         + ActiveSegment.Header.SegmentBytes
-        + _spareSegments.DiskBytes;
+        + _spareSegments.DiskUsageBytes;
 
     private SegmentWriter ActiveSegment => _activeSegment ?? throw new ObjectDisposedException(nameof(WriteAheadLog));
 
@@ -169,7 +169,7 @@ public sealed partial class WriteAheadLog : IDisposable
         _failure is null
         && (
             _spareSegments.HasSpare
-            || RecordHeader.GetRecordBytes(payloadBytes) + _options.ReserveBytes <= ActiveSegment.RemainingBytes
+            || RecordHeader.GetRecordBytes(payloadBytes) + _options.DiskFullReserveBytes <= ActiveSegment.RemainingBytes
         );
 
     /// <summary>
@@ -245,7 +245,7 @@ public sealed partial class WriteAheadLog : IDisposable
     }
 
     /// <summary>The newest record lies before the current segment as long as that one is empty.</summary>
-    private bool ContainsLastRecord(LogScanner.Segment segment) =>
+    private bool ContainsLastRecord(LogScanner.SegmentInfo segment) =>
         ActiveSegment.Header.FirstRecordNumber > LastRecordNumber
         && segment.Header.Generation + 1 == ActiveSegmentGeneration;
 
@@ -270,7 +270,7 @@ public sealed partial class WriteAheadLog : IDisposable
             var next = new SegmentWriter(_spareSegments.ActivateSpare(header), header, SegmentHeader.Size);
             ActiveSegment.File.Dispose();
             _closedSegments.Enqueue(
-                new LogScanner.Segment(SegmentFileName.ForSegment(ActiveSegmentGeneration), ActiveSegment.Header)
+                new LogScanner.SegmentInfo(SegmentFileName.ForSegment(ActiveSegmentGeneration), ActiveSegment.Header)
             );
             _activeSegment = next;
         }

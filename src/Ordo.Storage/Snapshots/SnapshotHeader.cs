@@ -15,13 +15,13 @@ internal readonly record struct SnapshotHeader(StorageIdentity Identity, Snapsho
     public const int BlockBytes = 256 * 1024;
 
     public const int ChecksumBytes = 4;
-    public const int StoredBlockBytes = BlockBytes + ChecksumBytes;
+    public const int BlockWithChecksumBytes = BlockBytes + ChecksumBytes;
 
     private const int IdentityOffset = FilePrefix.Size;
     private const int ChecksumOffset = IdentityOffset + StorageIdentity.Size;
     private const int IndexOffset = ChecksumOffset + ChecksumBytes;
 
-    public long FileBytes => Size + Info.Length + ((Info.Length + BlockBytes - 1) / BlockBytes * ChecksumBytes);
+    public long FileBytes => Size + Info.StateBytes + ((Info.StateBytes + BlockBytes - 1) / BlockBytes * ChecksumBytes);
 
     /// <summary>
     /// What the checksum of a block starts from: to whom it belongs, which snapshot, and the number of the block.
@@ -33,15 +33,15 @@ internal readonly record struct SnapshotHeader(StorageIdentity Identity, Snapsho
         return Crc32C.Compute((ulong)block, Crc32C.Compute(term, Crc32C.Compute(index, Crc32C.Compute(bytes))));
     }
 
-    public static long GetBlockOffset(long block) => Size + (block * StoredBlockBytes);
+    public static long GetBlockOffset(long block) => Size + (block * BlockWithChecksumBytes);
 
     public void Write(Span<byte> bytes)
     {
-        FilePrefix.Snapshot.Write(bytes);
+        FilePrefix.SnapshotFilePrefix.Write(bytes);
         Identity.Write(bytes[IdentityOffset..]);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes[IndexOffset..], Info.Index);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes[(IndexOffset + 8)..], Info.Term);
-        BinaryPrimitives.WriteInt64LittleEndian(bytes[(IndexOffset + 16)..], Info.Length);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes[(IndexOffset + 16)..], Info.StateBytes);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[ChecksumOffset..], ComputeChecksum(bytes));
     }
 
@@ -50,7 +50,7 @@ internal readonly record struct SnapshotHeader(StorageIdentity Identity, Snapsho
     {
         header = default;
         if (
-            !FilePrefix.Snapshot.IsValid(bytes, file)
+            !FilePrefix.SnapshotFilePrefix.IsValid(bytes, file)
             || bytes.Length < Size
             || BinaryPrimitives.ReadUInt32LittleEndian(bytes[ChecksumOffset..]) != ComputeChecksum(bytes)
         )
@@ -64,7 +64,7 @@ internal readonly record struct SnapshotHeader(StorageIdentity Identity, Snapsho
             BinaryPrimitives.ReadInt64LittleEndian(bytes[(IndexOffset + 16)..])
         );
         header = new SnapshotHeader(StorageIdentity.Read(bytes[IdentityOffset..]), info);
-        return info.Length is >= 0 and < long.MaxValue / 2 && info.FileName == file;
+        return info.StateBytes is >= 0 and < long.MaxValue / 2 && info.FileName == file;
     }
 
     private static uint ComputeChecksum(ReadOnlySpan<byte> bytes) =>

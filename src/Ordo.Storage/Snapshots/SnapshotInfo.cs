@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Ordo.Storage;
 
 /// <summary>Which snapshot it is.</summary>
-public sealed record SnapshotInfo(ulong Index, ulong Term, long Length)
+public sealed record SnapshotInfo(ulong Index, ulong Term, long StateBytes)
 {
     private const string FileNamePrefix = "snapshot-";
     private const string FileNameSuffix = ".snap";

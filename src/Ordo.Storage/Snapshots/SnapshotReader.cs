@@ -11,7 +11,7 @@ public sealed class SnapshotReader : IDisposable
 {
     private readonly IDiskFile _file;
     private readonly StorageIdentity _identity;
-    private readonly byte[] _block = new byte[SnapshotHeader.StoredBlockBytes];
+    private readonly byte[] _blockBuffer = new byte[SnapshotHeader.BlockWithChecksumBytes];
     private long _loadedBlockIndex = -1;
 
     internal SnapshotReader(IDiskFile file, StorageIdentity identity, SnapshotInfo info)
@@ -29,7 +29,7 @@ public sealed class SnapshotReader : IDisposable
     public int Read(long offset, Span<byte> buffer)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(offset);
-        var total = (int)Math.Clamp(Info.Length - offset, 0, buffer.Length);
+        var total = (int)Math.Clamp(Info.StateBytes - offset, 0, buffer.Length);
         for (var copied = 0; copied < total; )
         {
             var (block, start) = Math.DivRem(offset + copied, SnapshotHeader.BlockBytes);
@@ -49,14 +49,14 @@ public sealed class SnapshotReader : IDisposable
 
     private ReadOnlySpan<byte> LoadBlock(long block)
     {
-        var length = (int)Math.Min(SnapshotHeader.BlockBytes, Info.Length - (block * SnapshotHeader.BlockBytes));
+        var length = (int)Math.Min(SnapshotHeader.BlockBytes, Info.StateBytes - (block * SnapshotHeader.BlockBytes));
         if (_loadedBlockIndex == block)
         {
-            return _block.AsSpan(0, length);
+            return _blockBuffer.AsSpan(0, length);
         }
 
         _loadedBlockIndex = -1;
-        var stored = _block.AsSpan(0, length + SnapshotHeader.ChecksumBytes);
+        var stored = _blockBuffer.AsSpan(0, length + SnapshotHeader.ChecksumBytes);
         var offset = SnapshotHeader.GetBlockOffset(block);
         var seed = SnapshotHeader.ComputeBlockChecksumSeed(_identity, Info.Index, Info.Term, block);
         if (
@@ -68,6 +68,6 @@ public sealed class SnapshotReader : IDisposable
         }
 
         _loadedBlockIndex = block;
-        return _block.AsSpan(0, length);
+        return _blockBuffer.AsSpan(0, length);
     }
 }

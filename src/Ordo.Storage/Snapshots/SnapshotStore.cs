@@ -94,7 +94,7 @@ public sealed class SnapshotStore
         }
 
         ReadHeader(reader.Info.FileName);
-        for (var offset = 0L; offset < reader.Info.Length && Latest == reader.Info; offset += buffer.Length) // One that is replaced keeps its room while it is open.
+        for (var offset = 0L; offset < reader.Info.StateBytes && Latest == reader.Info; offset += buffer.Length) // One that is replaced keeps its room while it is open.
         {
             yield return ReadOrThrowCorrupt(reader, offset, buffer);
         }
@@ -110,7 +110,7 @@ public sealed class SnapshotStore
     }
 
     private static bool IsTemporarySnapshotFile(string name) =>
-        TemporaryFile.IsTemporary(name) && SnapshotInfo.IsSnapshotFileName(name[..name.LastIndexOf('.')]);
+        TemporaryFileName.IsTemporary(name) && SnapshotInfo.IsSnapshotFileName(name[..name.LastIndexOf('.')]);
 
     private static int ReadOrThrowCorrupt(SnapshotReader reader, long offset, byte[] buffer)
     {

@@ -21,7 +21,7 @@ public sealed class SnapshotWriter : IDisposable
     private readonly StorageIdentity _identity;
     private readonly string _temporaryFileName;
     private readonly IDiskFile _file;
-    private readonly byte[] _block = new byte[SnapshotHeader.StoredBlockBytes];
+    private readonly byte[] _blockBuffer = new byte[SnapshotHeader.BlockWithChecksumBytes];
     private long _blocksWritten;
     private int _bufferedBytes;
     private bool _isClosed;
@@ -31,17 +31,17 @@ public sealed class SnapshotWriter : IDisposable
         _store = store;
         _disk = disk;
         _identity = identity;
-        Index = index;
-        Term = term;
-        _temporaryFileName = TemporaryFile.GetName(SnapshotInfo.GetFileName(index, term));
+        LastIncludedIndex = index;
+        LastIncludedTerm = term;
+        _temporaryFileName = TemporaryFileName.GetName(SnapshotInfo.GetFileName(index, term));
         disk.DeleteFile(_temporaryFileName);
         _file = disk.CreateFile(_temporaryFileName);
     }
 
     /// <summary>The index of the last log entry whose effect the state holds.</summary>
-    public ulong Index { get; }
+    public ulong LastIncludedIndex { get; }
 
-    public ulong Term { get; }
+    public ulong LastIncludedTerm { get; }
 
     public long Length => (_blocksWritten * SnapshotHeader.BlockBytes) + _bufferedBytes;
 
@@ -52,7 +52,7 @@ public sealed class SnapshotWriter : IDisposable
         while (!state.IsEmpty)
         {
             var count = Math.Min(state.Length, SnapshotHeader.BlockBytes - _bufferedBytes);
-            state[..count].CopyTo(_block.AsSpan(_bufferedBytes));
+            state[..count].CopyTo(_blockBuffer.AsSpan(_bufferedBytes));
             state = state[count..];
             _bufferedBytes += count;
             if (_bufferedBytes == SnapshotHeader.BlockBytes)
@@ -66,12 +66,12 @@ public sealed class SnapshotWriter : IDisposable
     public SnapshotInfo Commit()
     {
         ObjectDisposedException.ThrowIf(_isClosed, this);
-        if (_store.Latest?.Index > Index)
+        if (_store.Latest?.Index > LastIncludedIndex)
         {
-            throw new InvalidOperationException($"A newer snapshot than that at {Index} is durable.");
+            throw new InvalidOperationException($"A newer snapshot than that at {LastIncludedIndex} is durable.");
         }
 
-        var info = new SnapshotInfo(Index, Term, Length);
+        var info = new SnapshotInfo(LastIncludedIndex, LastIncludedTerm, Length);
         if (_bufferedBytes > 0)
         {
             WriteBlock();
@@ -121,14 +121,19 @@ public sealed class SnapshotWriter : IDisposable
 
     private void WriteBlock()
     {
-        var seed = SnapshotHeader.ComputeBlockChecksumSeed(_identity, Index, Term, _blocksWritten);
-        var checksum = Crc32C.Compute(_block.AsSpan(0, _bufferedBytes), seed);
-        BinaryPrimitives.WriteUInt32LittleEndian(_block.AsSpan(_bufferedBytes), checksum);
+        var seed = SnapshotHeader.ComputeBlockChecksumSeed(
+            _identity,
+            LastIncludedIndex,
+            LastIncludedTerm,
+            _blocksWritten
+        );
+        var checksum = Crc32C.Compute(_blockBuffer.AsSpan(0, _bufferedBytes), seed);
+        BinaryPrimitives.WriteUInt32LittleEndian(_blockBuffer.AsSpan(_bufferedBytes), checksum);
         try
         {
             _file.Write(
                 SnapshotHeader.GetBlockOffset(_blocksWritten),
-                _block.AsSpan(0, _bufferedBytes + SnapshotHeader.ChecksumBytes)
+                _blockBuffer.AsSpan(0, _bufferedBytes + SnapshotHeader.ChecksumBytes)
             );
             if (_blocksWritten % BlocksPerFlush == BlocksPerFlush - 1)
             {

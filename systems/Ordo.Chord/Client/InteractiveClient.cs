@@ -19,7 +19,7 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
 
     private const string Prompt = "> ";
 
-    private ClassicConnection? _connection;
+    private LegacyPeerConnection? _connection;
 
     /// <summary>Runs until <c>quit</c>, the end of the input, or the token.</summary>
     /// <param name="initialAddress">What to connect to before the first line; null is nobody.</param>
@@ -47,7 +47,7 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
             output.WriteLine();
         }
 
-        output.WriteLine(ClassicProtocolStrings.ShuttingDown);
+        output.WriteLine(LegacyProtocolStrings.ShuttingDownMessage);
         output.Flush();
     }
 
@@ -90,7 +90,7 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
     {
         _connection?.Dispose();
         (_connection, var error) = HostAndPort.TryParse(address, out var parsed)
-            ? await ClassicConnection.TryOpenAsync(parsed, ConnectTimeout, ResponseTimeout, stop)
+            ? await LegacyPeerConnection.TryOpenAsync(parsed, ConnectTimeout, ResponseTimeout, stop)
             : default;
         PrintLine(
             _connection switch
@@ -111,7 +111,7 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
             { } node => PrintFingersAsync(node.Client, stop),
         };
 
-    private async Task PrintNodesAsync(ClassicProtocolClient registry, CancellationToken stop)
+    private async Task PrintNodesAsync(LegacyProtocolClient registry, CancellationToken stop)
     {
         foreach (var entry in (await registry.GetChordInfoAsync(stop)).Info)
         {
@@ -119,7 +119,7 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
         }
     }
 
-    private async Task PrintFingersAsync(ClassicProtocolClient node, CancellationToken stop)
+    private async Task PrintFingersAsync(LegacyProtocolClient node, CancellationToken stop)
     {
         var table = await node.GetFingerTableAsync(stop);
         PrintLine($"Node id: {table.Id}");
@@ -130,7 +130,7 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
         }
     }
 
-    private Task RunIfConnectedToNodeAsync(Func<ClassicProtocolClient, Task> action) =>
+    private Task RunIfConnectedToNodeAsync(Func<LegacyProtocolClient, Task> action) =>
         _connection switch
         {
             null => PrintLineAsync("You are not connected"),
@@ -138,7 +138,7 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
             { } node => action(node.Client),
         };
 
-    private async Task SaveAsync(ClassicProtocolClient node, ReplCommand.Save save, CancellationToken stop)
+    private async Task SaveAsync(LegacyProtocolClient node, ReplCommand.Save save, CancellationToken stop)
     {
         var response = await node.SaveAsync(save.Key, save.Text, stop);
         if (response.State)
@@ -156,12 +156,12 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
         }
     }
 
-    private async Task FindAsync(ClassicProtocolClient node, string key, CancellationToken stop)
+    private async Task FindAsync(LegacyProtocolClient node, string key, CancellationToken stop)
     {
         var response = await node.FindAsync(key, stop);
         if (response.State)
         {
-            PrintLine(ClassicProtocolStrings.FormatKeyFound(key, response.Id));
+            PrintLine(LegacyProtocolStrings.FormatKeyFound(key, response.Id));
             PrintLine($"Address: {response.Addr}");
         }
         else
@@ -175,7 +175,7 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
         }
     }
 
-    private async Task RemoveAsync(ClassicProtocolClient node, string key, CancellationToken stop)
+    private async Task RemoveAsync(LegacyProtocolClient node, string key, CancellationToken stop)
     {
         var response = await node.RemoveAsync(key, stop);
         PrintLine(
@@ -185,7 +185,7 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
 
     /// <summary>An entry that is none is shown as it came.</summary>
     private void PrintNodeEntry(string entry) =>
-        PrintLine(ClassicNodeEntry.TryParse(entry, out var node) ? $"{node.Id}: {node.Address}" : entry);
+        PrintLine(LegacyNodeEntry.TryParse(entry, out var node) ? $"{node.Id}: {node.Address}" : entry);
 
     private Task PrintLineAsync(string line)
     {

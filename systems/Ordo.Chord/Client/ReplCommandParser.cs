@@ -8,10 +8,10 @@ namespace Ordo.Chord.Client;
 /// </remarks>
 internal static class ReplCommandParser
 {
-    private const string GeneralUsage =
+    private const string GeneralUsageHint =
         "There is: connect <ip>:<port>, get_info, save \"<key>\" <text>, find <key>, remove <key>, quit";
-    private const string SaveUsage = "The key stands in quotes: save \"<key>\" <text>";
-    private const string ConnectUsage = "The address is missing: connect <ip>:<port>";
+    private const string SaveUsageHint = "The key stands in quotes: save \"<key>\" <text>";
+    private const string ConnectUsageHint = "The address is missing: connect <ip>:<port>";
 
     /// <summary>Marks that begin a key: straight, opening, closing and low.</summary>
     private const string OpeningQuotes = "\"\u201C\u201D\u201E";
@@ -28,13 +28,13 @@ internal static class ReplCommandParser
             "" => new ReplCommand.Empty(),
             "connect" => rest.Trim() is { Length: > 0 } address
                 ? new ReplCommand.Connect(address)
-                : new ReplCommand.Invalid(ConnectUsage),
+                : new ReplCommand.Invalid(ConnectUsageHint),
             "get_info" => new ReplCommand.GetInfo(),
             "save" => ParseSave(rest.TrimStart()),
             "find" => new ReplCommand.Find(rest),
             "remove" => new ReplCommand.Remove(rest),
             "quit" => new ReplCommand.Quit(),
-            _ => new ReplCommand.Invalid(GeneralUsage),
+            _ => new ReplCommand.Invalid(GeneralUsageHint),
         };
     }
 
@@ -42,13 +42,13 @@ internal static class ReplCommandParser
     {
         if (rest.Length == 0 || !OpeningQuotes.Contains(rest[0], StringComparison.Ordinal))
         {
-            return new ReplCommand.Invalid(SaveUsage);
+            return new ReplCommand.Invalid(SaveUsageHint);
         }
 
         var end = FindClosingQuote(rest);
         if (end < 0)
         {
-            return new ReplCommand.Invalid(SaveUsage);
+            return new ReplCommand.Invalid(SaveUsageHint);
         }
 
         var text = rest[(end + 1)..];

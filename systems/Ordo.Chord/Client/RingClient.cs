@@ -55,7 +55,7 @@ internal sealed class RingClient : IDisposable
         var request = new DescribeRequest();
         if (id is { } nodeId)
         {
-            request.Id = RingCodec.ToWire(nodeId);
+            request.Id = RingMessageCodec.ToWire(nodeId);
         }
 
         return _client.DescribeAsync(request, cancellationToken: cancellation).ResponseAsync;

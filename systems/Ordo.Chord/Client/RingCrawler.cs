@@ -28,7 +28,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
     private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(15);
 
     /// <summary>More keys than that nobody holds in memory: whoever tells more makes it up.</summary>
-    private const long MaxKeyCount = 1L << 40;
+    private const long MaxReportedKeyCount = 1L << 40;
 
     // Touched by one walk at a time.
     private readonly Dictionary<string, RingClient> _clients = new(StringComparer.Ordinal);
@@ -102,7 +102,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
                 null,
                 null,
                 nodeId.RingFraction,
-                probe.IsLive ? NodeDetails.ClassicKind : null
+                probe.IsLive ? NodeDetails.LegacyKind : null
             );
     }
 
@@ -125,7 +125,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
             var text = lookup.Found ? await GetTextPreviewAsync(key, ct) : null;
             string[] path =
             [
-                .. lookup.Path.Select(RingCodec.ToNode).OfType<NodeRef>().Select(node => node.Id.ToString()),
+                .. lookup.Path.Select(RingMessageCodec.ToNodeRef).OfType<NodeRef>().Select(node => node.Id.ToString()),
             ];
             return new LookupInfo(
                 key,
@@ -173,7 +173,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
             .Successors.Concat(node.LocalNodes)
             .Append(node.Self)
             .Append(node.Predecessor)
-            .Select(RingCodec.ToNode)
+            .Select(RingMessageCodec.ToNodeRef)
             .OfType<NodeRef>();
 
     /// <summary>
@@ -212,7 +212,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
         }
 
         return new RingInfo(
-            RingCodec.ToNode(seedDescription.Self)!.Id.ToString(),
+            RingMessageCodec.ToNodeRef(seedDescription.Self)!.Id.ToString(),
             seedDescription.Bits,
             seedDescription.Mode,
             seedDescription.Replicas,
@@ -234,17 +234,22 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
 
     private static NodeDetails ToNodeDetails(IdSpace space, NodeDescription node)
     {
-        var self = RingCodec.ToNode(node.Self)!;
+        var self = RingMessageCodec.ToNodeRef(node.Self)!;
         return new NodeDetails(
             self.Id.ToString(),
             space.FormatId(self.Id),
             self.Address,
-            RingCodec.ToNode(node.Predecessor)?.Id.ToString(),
-            [.. node.Successors.Select(RingCodec.ToNode).OfType<NodeRef>().Select(other => other.Id.ToString())],
+            RingMessageCodec.ToNodeRef(node.Predecessor)?.Id.ToString(),
+            [
+                .. node
+                    .Successors.Select(RingMessageCodec.ToNodeRef)
+                    .OfType<NodeRef>()
+                    .Select(other => other.Id.ToString()),
+            ],
             [.. GetFingers(node)],
             node.KeyCount,
             node.ReplicaCount,
-            RingCodec.TryReadId(node.RangeStart, out var start) ? start.RingFraction : self.Id.RingFraction,
+            RingMessageCodec.TryReadId(node.RangeStart, out var start) ? start.RingFraction : self.Id.RingFraction,
             NodeDetails.OrdoKind
         );
     }
@@ -253,7 +258,10 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
     {
         foreach (var finger in node.Fingers)
         {
-            if (RingCodec.TryReadId(finger.Start, out var start) && RingCodec.ToNode(finger.Node) is { } target)
+            if (
+                RingMessageCodec.TryReadId(finger.Start, out var start)
+                && RingMessageCodec.ToNodeRef(finger.Node) is { } target
+            )
             {
                 yield return new FingerInfo(
                     finger.FirstIndex + 1,
@@ -328,7 +336,8 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
         try
         {
             var description = await client.DescribeNodeAsync(node.Id, ct);
-            var isExpectedNode = IsValidDescription(description) && RingCodec.ToNode(description.Self) == node;
+            var isExpectedNode =
+                IsValidDescription(description) && RingMessageCodec.ToNodeRef(description.Self) == node;
             return new NodeProbeResult(node, isExpectedNode, isExpectedNode ? ClampKeyCounts(description) : null);
         }
         catch (RpcException failure)
@@ -339,12 +348,12 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
     }
 
     private static bool IsValidDescription(NodeDescription description) =>
-        RingCodec.ToNode(description.Self) is not null && description.Bits is >= 1 and <= RingId.BitCount;
+        RingMessageCodec.ToNodeRef(description.Self) is not null && description.Bits is >= 1 and <= RingId.BitCount;
 
     private static NodeDescription ClampKeyCounts(NodeDescription description)
     {
-        description.KeyCount = Math.Clamp(description.KeyCount, 0, MaxKeyCount);
-        description.ReplicaCount = Math.Clamp(description.ReplicaCount, 0, MaxKeyCount);
+        description.KeyCount = Math.Clamp(description.KeyCount, 0, MaxReportedKeyCount);
+        description.ReplicaCount = Math.Clamp(description.ReplicaCount, 0, MaxReportedKeyCount);
         return description;
     }
 

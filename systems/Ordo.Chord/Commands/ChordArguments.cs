@@ -52,5 +52,5 @@ internal static class ChordArguments
         };
 
     public static Argument<int> CreateIdBitsArgument() =>
-        CliOptions.NumberArgument("M", "How many bits an id has: the ring has 2^M places.", 1, IdSpace.MaxClassicBits);
+        CliOptions.IntegerArgument("M", "How many bits an id has: the ring has 2^M places.", 1, IdSpace.MaxLegacyBits);
 }

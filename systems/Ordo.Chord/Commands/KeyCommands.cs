@@ -101,7 +101,8 @@ internal static class KeyCommands
             {
                 var keyValue = parseResult.GetRequiredValue(key);
                 var textArgument = parseResult.GetRequiredValue(text);
-                var value = textArgument == StandardInputMarker ? await ReadInputAsync(cancellation) : textArgument;
+                var value =
+                    textArgument == StandardInputMarker ? await ReadStandardInputAsync(cancellation) : textArgument;
                 var response = await parseResult.CallNodeAsync(
                     node,
                     (client, token) => client.PutAsync(keyValue, value, parseResult.GetValue(ifAbsent), token),
@@ -169,7 +170,7 @@ internal static class KeyCommands
     /// <summary>
     /// The text on the standard input, to the letter; of one that is too long no more is read than shows it.
     /// </summary>
-    private static async Task<string> ReadInputAsync(CancellationToken cancellation)
+    private static async Task<string> ReadStandardInputAsync(CancellationToken cancellation)
     {
         await using var input = Console.OpenStandardInput();
         var bytes = new byte[ChordOptions.MaxTextBytes + 1];

@@ -18,25 +18,25 @@ internal static class NodeCommand
             "Its own address; with a registry, the registry's address first."
         );
         var join = CliOptions.AddressOption("--join", "Join the ring of this node, without a registry.");
-        var bits = CliOptions.NumberOption(
+        var bits = CliOptions.IntegerOption(
             "--bits",
             "How many bits an id has, in a ring without a registry. All its nodes must have the same. Default 160.",
             1,
             RingId.BitCount
         );
-        var replicas = CliOptions.NumberOption(
+        var replicas = CliOptions.IntegerOption(
             "--replicas",
             "How many nodes hold each key. Default 3.",
             1,
             MaxReplicas
         );
-        var virtualNodes = CliOptions.NumberOption(
+        var virtualNodes = CliOptions.IntegerOption(
             "--virtual",
             "How many places the node has, in a ring without a registry. Default 1.",
             1,
             MaxVirtualNodes
         );
-        var web = CliOptions.NumberOption("--web", "The port of its page, a picture of the ring.", 1, ushort.MaxValue);
+        var web = CliOptions.IntegerOption("--web", "The port of its page, a picture of the ring.", 1, ushort.MaxValue);
         var childOption = ParentWatcher.CreateOption();
         var command = new CliCommand(
             "node",
@@ -82,7 +82,7 @@ internal static class NodeCommand
                         SeedAddress = parseResult.GetValue(join),
                         IdBits = (int)(parseResult.GetValue(bits) ?? RingId.BitCount),
                         ReplicationFactor = (int)(parseResult.GetValue(replicas) ?? 3),
-                        VirtualNodes = (int)(parseResult.GetValue(virtualNodes) ?? 1),
+                        VirtualNodeCount = (int)(parseResult.GetValue(virtualNodes) ?? 1),
                         WebPort = (int?)parseResult.GetValue(web),
                     },
                     parseResult.GetValue(childOption)

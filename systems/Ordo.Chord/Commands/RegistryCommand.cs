@@ -86,7 +86,7 @@ internal static class RegistryCommand
         }
 
         await await Task.WhenAny(stopped.Task, server.Completion);
-        printer.Print(ClassicProtocolStrings.ShuttingDown);
+        printer.Print(LegacyProtocolStrings.ShuttingDownMessage);
         return 0;
     }
 }

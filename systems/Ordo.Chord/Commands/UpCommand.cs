@@ -12,7 +12,7 @@ namespace Ordo.Chord.Commands;
 internal static class UpCommand
 {
     private const int MaxNodes = 64;
-    private const int DefaultNodes = 6;
+    private const int DefaultNodeCount = 6;
     private const int DefaultBasePort = 7500;
     private const int PortsPerNode = 10;
     private const string LoopbackHost = "127.0.0.1";
@@ -21,20 +21,20 @@ internal static class UpCommand
 
     public static CliCommand Create()
     {
-        var nodes = CliOptions.NumberOption("--nodes", $"How many nodes. Default {DefaultNodes}.", 1, MaxNodes);
-        var basePort = CliOptions.NumberOption(
+        var nodes = CliOptions.IntegerOption("--nodes", $"How many nodes. Default {DefaultNodeCount}.", 1, MaxNodes);
+        var basePort = CliOptions.IntegerOption(
             "--base-port",
             $"Node i has the ports base + 10·i, and one more for its page. Default {DefaultBasePort}.",
             1,
             ushort.MaxValue - (PortsPerNode * (MaxNodes + 1))
         );
-        var registry = CliOptions.NumberOption(
+        var registry = CliOptions.IntegerOption(
             "--registry",
             "Begin with a registry of a ring of 2^M places, on the base port, which hands out the places.",
             1,
-            IdSpace.MaxClassicBits
+            IdSpace.MaxLegacyBits
         );
-        var replicas = CliOptions.NumberOption("--replicas", "How many nodes hold each key. Default 3.", 1, 16);
+        var replicas = CliOptions.IntegerOption("--replicas", "How many nodes hold each key. Default 3.", 1, 16);
         var json = CliOptions.JsonOption();
         var childOption = ParentWatcher.CreateOption();
         var command = new CliCommand(
@@ -55,7 +55,7 @@ internal static class UpCommand
             (parseResult, _) =>
                 RunAsync(
                     new LaunchPlan(
-                        (int)(parseResult.GetValue(nodes) ?? DefaultNodes),
+                        (int)(parseResult.GetValue(nodes) ?? DefaultNodeCount),
                         (int)(parseResult.GetValue(basePort) ?? DefaultBasePort),
                         (int?)parseResult.GetValue(registry),
                         (int)(parseResult.GetValue(replicas) ?? 3)
@@ -121,12 +121,12 @@ internal static class UpCommand
                 ChildProcess.Start([
                     SystemCommand.Name,
                     "registry",
-                    plan.GetAddress(0),
+                    plan.GetNodeAddress(0),
                     bits.ToString(CultureInfo.InvariantCulture),
                 ])
             );
             await children[^1].FirstOutputLine.WaitAsync(stop);
-            await WarmUpRegistryAsync(plan.GetAddress(0), stop);
+            await WarmUpRegistryAsync(plan.GetNodeAddress(0), stop);
         }
 
         for (var i = 1; i <= plan.NodeCount; i++)
@@ -141,7 +141,7 @@ internal static class UpCommand
     private static async Task WarmUpRegistryAsync(string registry, CancellationToken stop)
     {
         _ = HostAndPort.TryParse(registry, out var address);
-        using var peer = new ClassicProtocolClient(address!, FirstCallTimeout);
+        using var peer = new LegacyProtocolClient(address!, FirstCallTimeout);
         try
         {
             await peer.GetConnectionTypeAsync(stop);
@@ -163,12 +163,12 @@ internal static class UpCommand
                 JsonText.Serialize(
                     new
                     {
-                        registry = plan.RegistryIdBits is null ? null : plan.GetAddress(0),
+                        registry = plan.RegistryIdBits is null ? null : plan.GetNodeAddress(0),
                         nodes = nodes.Select(
                             (child, i) =>
                                 new
                                 {
-                                    address = plan.GetAddress(i + 1),
+                                    address = plan.GetNodeAddress(i + 1),
                                     webUrl = plan.GetWebUrl(i + 1),
                                     processId = child.Id,
                                 }
@@ -182,12 +182,12 @@ internal static class UpCommand
         var table = new TextTable("node", "address", "page", "process");
         for (var i = 1; i <= nodes.Count; i++)
         {
-            table.AddRow($"{i}", plan.GetAddress(i), plan.GetWebUrl(i), $"{nodes[i - 1].Id}");
+            table.AddRow($"{i}", plan.GetNodeAddress(i), plan.GetWebUrl(i), $"{nodes[i - 1].Id}");
         }
 
         table.Write();
         var program = ProgramName.AsInvoked;
-        var nodeArgument = plan.BasePort == DefaultBasePort ? "" : $" --node {plan.GetAddress(1)}";
+        var nodeArgument = plan.BasePort == DefaultBasePort ? "" : $" --node {plan.GetNodeAddress(1)}";
         Console.Out.WriteLine();
         Console.Out.WriteLine($"{program} chord put Kazan 'This is text for Kazan'{nodeArgument}");
         Console.Out.WriteLine($"{program} chord ring{nodeArgument}");
@@ -205,7 +205,7 @@ internal static class UpCommand
     )
     {
         var child = children[i];
-        var exit = await child.Exited;
+        var exit = await child.ExitTask;
         if (stop.IsCancellationRequested)
         {
             return;
@@ -214,7 +214,7 @@ internal static class UpCommand
         var arguments = child.Arguments;
         if (plan.RegistryIdBits is null)
         {
-            var runningIndex = children.FindIndex(other => !other.Exited.IsCompleted);
+            var runningIndex = children.FindIndex(other => !other.ExitTask.IsCompleted);
             arguments = plan.GetNodeArguments(i + 1, runningIndex < 0 ? null : runningIndex + 1);
         }
 
@@ -224,9 +224,9 @@ internal static class UpCommand
     }
 
     /// <summary>Which processes with which ports.</summary>
-    private sealed record LaunchPlan(int NodeCount, int BasePort, int? RegistryIdBits, int Replicas)
+    private sealed record LaunchPlan(int NodeCount, int BasePort, int? RegistryIdBits, int ReplicationFactor)
     {
-        public string GetAddress(int node) =>
+        public string GetNodeAddress(int node) =>
             string.Create(CultureInfo.InvariantCulture, $"{LoopbackHost}:{BasePort + (PortsPerNode * node)}");
 
         public string GetWebUrl(int node) =>
@@ -236,9 +236,9 @@ internal static class UpCommand
         public IReadOnlyList<string> GetNodeArguments(int node, int? seedNode)
         {
             string[] ringArguments =
-                RegistryIdBits is not null ? [GetAddress(0), GetAddress(node)]
-                : seedNode is { } other ? [GetAddress(node), "--join", GetAddress(other)]
-                : [GetAddress(node)];
+                RegistryIdBits is not null ? [GetNodeAddress(0), GetNodeAddress(node)]
+                : seedNode is { } other ? [GetNodeAddress(node), "--join", GetNodeAddress(other)]
+                : [GetNodeAddress(node)];
             return
             [
                 SystemCommand.Name,
@@ -247,7 +247,7 @@ internal static class UpCommand
                 "--web",
                 GetWebPort(node).ToString(CultureInfo.InvariantCulture),
                 "--replicas",
-                Replicas.ToString(CultureInfo.InvariantCulture),
+                ReplicationFactor.ToString(CultureInfo.InvariantCulture),
             ];
         }
 

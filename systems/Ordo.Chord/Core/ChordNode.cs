@@ -34,10 +34,10 @@ internal sealed class ChordNode
     private Instant _joinRetryAt = Instant.DistantFuture;
     private NodeRef? _seedNode;
     private Instant _lastInputAt = Instant.DistantFuture;
-    private Instant _ignoreOperationsUntil = Instant.DistantPast;
+    private Instant _ignoreForwardedOperationsUntil = Instant.DistantPast;
     private int _lastRangeVersion;
     private int _lastMembershipVersion;
-    private int _stabilizeRounds;
+    private int _stabilizeRoundCount;
 
     public ChordNode(ChordOptions options, NodeRef self, SeededRandom random)
     {
@@ -144,19 +144,19 @@ internal sealed class ChordNode
     /// <summary>Applies the registry's table. The first call makes this node a member of the ring.</summary>
     /// <param name="predecessor">The predecessor, or null if this node is alone.</param>
     /// <param name="others">All other nodes, in any order.</param>
-    /// <param name="classicAddresses">The addresses that speak only the classic protocol.</param>
+    /// <param name="legacyAddresses">The addresses that speak only the classic protocol.</param>
     /// <param name="unreachable">Further registered nodes that have never responded.</param>
     public void ApplyRegistryTable(
         Instant now,
         NodeRef? predecessor,
         IReadOnlyList<NodeRef> others,
-        IReadOnlySet<string> classicAddresses,
+        IReadOnlySet<string> legacyAddresses,
         IReadOnlyCollection<NodeRef> unreachable
     )
     {
         _context.Now = now;
-        _membership.ClassicAddresses.Clear();
-        _membership.ClassicAddresses.UnionWith(classicAddresses);
+        _membership.LegacyAddresses.Clear();
+        _membership.LegacyAddresses.UnionWith(legacyAddresses);
         var isFirst = _membership.State == NodeState.NotJoined;
         if (isFirst)
         {
@@ -177,7 +177,7 @@ internal sealed class ChordNode
     }
 
     /// <summary>Stores entries that a classic node handed over.</summary>
-    public void ImportEntries(Instant now, IReadOnlyList<StoreEntry> entries)
+    public void ImportLegacyEntries(Instant now, IReadOnlyList<StoreEntry> entries)
     {
         _context.Now = now;
         foreach (var entry in entries)
@@ -238,7 +238,7 @@ internal sealed class ChordNode
         AdvanceTime(now);
         _requestTracker.Tick();
         _router.Tick();
-        _router.RetryDeferred();
+        _router.RetryDeferredOperations();
         _executor.Tick();
         if (_joinRetryAt <= now)
         {
@@ -255,7 +255,7 @@ internal sealed class ChordNode
             _membership.OnStabilizeRound();
             _protocol.CheckPredecessor();
             _protocol.Stabilize();
-            if (++_stabilizeRounds % StabilizeRoundsPerRingMerge == 0)
+            if (++_stabilizeRoundCount % StabilizeRoundsPerRingMerge == 0)
             {
                 _protocol.MergeRings();
             }
@@ -269,7 +269,7 @@ internal sealed class ChordNode
 
         if (_nextSyncAt <= now)
         {
-            _nextSyncAt = now + AddJitter(Options.SyncInterval);
+            _nextSyncAt = now + AddJitter(Options.ReplicaSyncInterval);
             if (_membership.IsOnRing && !_membership.IsHandingOver)
             {
                 _replicator.SyncRange();
@@ -298,7 +298,7 @@ internal sealed class ChordNode
             case RingRequest request:
                 HandleRequest(from, request);
                 break;
-            case Operation operation when _membership.IsOnRing && now > _ignoreOperationsUntil:
+            case Operation operation when _membership.IsOnRing && now > _ignoreForwardedOperationsUntil:
                 _router.Route(operation);
                 break;
             case SuccessorChangedMessage when _membership.IsOnRing && !Options.UsesRegistry:
@@ -316,9 +316,9 @@ internal sealed class ChordNode
     private void AdvanceTime(Instant now)
     {
         _context.Now = now;
-        if (now - _lastInputAt > Options.RetryInterval)
+        if (now - _lastInputAt > Options.OperationRetryInterval)
         {
-            _ignoreOperationsUntil = now + Options.RetryInterval;
+            _ignoreForwardedOperationsUntil = now + Options.OperationRetryInterval;
         }
 
         _lastInputAt = now;
@@ -346,10 +346,10 @@ internal sealed class ChordNode
                 _leaveProtocol.HandleLeaveRequest(from, leaving);
                 break;
             case StoreRequest store:
-                _replicator.HandleStore(from, store);
+                _replicator.HandleStoreRequest(from, store);
                 break;
             case FetchRequest fetch:
-                _replicator.HandleFetch(from, fetch);
+                _replicator.HandleFetchRequest(from, fetch);
                 break;
             case FetchRangeRequest when _membership.IsHandingOver:
                 // The joining node tries again at the node that takes over this range.
@@ -357,10 +357,10 @@ internal sealed class ChordNode
                 break;
             case FetchRangeRequest fetch:
                 _leaveProtocol.TrackJoin(from, isInProgress: true);
-                _replicator.HandleFetchRange(from, fetch);
+                _replicator.HandleFetchRangeRequest(from, fetch);
                 break;
             case CompareRequest compare:
-                _replicator.HandleCompare(from, compare);
+                _replicator.HandleCompareRequest(from, compare);
                 break;
         }
     }
@@ -395,12 +395,12 @@ internal sealed class ChordNode
             _nextSyncAt = _nextSyncAt == Instant.DistantFuture ? Instant.DistantFuture : _context.Now;
         }
 
-        if (_lastRangeVersion != _ownedRange.Version || _lastMembershipVersion != _membership.Version)
+        if (_lastRangeVersion != _ownedRange.Version || _lastMembershipVersion != _membership.SuccessorListVersion)
         {
             _lastRangeVersion = _ownedRange.Version;
-            _lastMembershipVersion = _membership.Version;
+            _lastMembershipVersion = _membership.SuccessorListVersion;
             _nextSyncAt = _nextSyncAt == Instant.DistantFuture ? Instant.DistantFuture : _context.Now;
-            _router.RetryDeferred();
+            _router.RetryDeferredOperations();
         }
 
         _protocol.FinishJoinIfSynced();

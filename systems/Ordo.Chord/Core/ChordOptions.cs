@@ -34,7 +34,7 @@ internal sealed record ChordOptions(IdSpace IdSpace)
     public TimeSpan FixFingersInterval { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>How often an owner compares its keys with the copies that others hold.</summary>
-    public TimeSpan SyncInterval { get; init; } = TimeSpan.FromSeconds(2);
+    public TimeSpan ReplicaSyncInterval { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// How long an answer may take before the question is sent again, and after the last time its node counts as gone.
@@ -50,7 +50,7 @@ internal sealed record ChordOptions(IdSpace IdSpace)
     public TimeSpan OperationTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>How long the first try of an operation may take before the owner is looked up step by step.</summary>
-    public TimeSpan RetryInterval { get; init; } = TimeSpan.FromSeconds(1);
+    public TimeSpan OperationRetryInterval { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>How long a leaving node tries to hand over its keys. A large store extends this time.</summary>
     public TimeSpan LeaveTimeout { get; init; } = TimeSpan.FromSeconds(10);

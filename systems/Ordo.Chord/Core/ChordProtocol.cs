@@ -40,7 +40,7 @@ internal sealed class ChordProtocol(
     /// <summary>How many lost addresses one call of <see cref="MergeRings"/> tries. Many of them are dead.</summary>
     private const int AddressesProbedPerRingMerge = 4;
 
-    private int _nextFinger;
+    private int _nextFingerIndex;
     private bool _isStabilizing;
     private bool _mustStabilizeAgain;
     private NodeRef? _recheckedSuccessor;
@@ -76,7 +76,7 @@ internal sealed class ChordProtocol(
 
         var known = table.GetKnownNodes();
         var nextHops = new List<NodeRef>();
-        for (var i = IndexOfClosestPreceding(id); i >= 0 && nextHops.Count < maxNextHops; i--)
+        for (var i = IndexOfClosestPrecedingNode(id); i >= 0 && nextHops.Count < maxNextHops; i--)
         {
             nextHops.Add(known[i]);
         }
@@ -88,11 +88,11 @@ internal sealed class ChordProtocol(
     /// <remarks>The search covers the successor list as well as the finger table.</remarks>
     public NodeRef? ClosestPrecedingFinger(RingId id)
     {
-        var index = IndexOfClosestPreceding(id);
+        var index = IndexOfClosestPrecedingNode(id);
         return index < 0 ? null : table.GetKnownNodes()[index];
     }
 
-    private int IndexOfClosestPreceding(RingId id)
+    private int IndexOfClosestPrecedingNode(RingId id)
     {
         var known = table.GetKnownNodes();
         var index = known.Count - 1;
@@ -130,7 +130,7 @@ internal sealed class ChordProtocol(
         }).StartAtAddress(seed.Address);
     }
 
-    private void JoinAtSuccessor(NodeRef successor) => GetNeighbors(successor, neighbors =>
+    private void JoinAtSuccessor(NodeRef successor) => RequestNeighbors(successor, neighbors =>
         {
             if (neighbors is null)
             {
@@ -178,7 +178,7 @@ internal sealed class ChordProtocol(
     {
         membership.EnterRing(successor, neighbors);
         Notify();
-        if (table.Predecessor is { } predecessor && !membership.IsClassicNode(predecessor))
+        if (table.Predecessor is { } predecessor && !membership.IsLegacyNode(predecessor))
         {
             // The predecessor would otherwise learn about this node only in its next periodic round.
             context.Send(predecessor, new SuccessorChangedMessage());
@@ -244,7 +244,7 @@ internal sealed class ChordProtocol(
             return;
         }
 
-        GetNeighbors(successor, neighbors =>
+        RequestNeighbors(successor, neighbors =>
         {
             if (neighbors is null)
             {
@@ -256,7 +256,7 @@ internal sealed class ChordProtocol(
             membership.SetSuccessors(successor, neighbors.Successors);
             if (neighbors.Predecessor is { } candidate && candidate.Id.IsBetween(Self.Id, successor.Id))
             {
-                StabilizeFromPredecessor(candidate);
+                AdoptSuccessorsPredecessor(candidate);
             }
             else
             {
@@ -266,7 +266,7 @@ internal sealed class ChordProtocol(
     }
 
     /// <summary>Adopts the successor's predecessor as the new successor, but only if it responds.</summary>
-    private void StabilizeFromPredecessor(NodeRef candidate) => GetNeighbors(candidate, neighbors =>
+    private void AdoptSuccessorsPredecessor(NodeRef candidate) => RequestNeighbors(candidate, neighbors =>
         {
             if (neighbors is not null)
             {
@@ -299,7 +299,7 @@ internal sealed class ChordProtocol(
 
         // The lease starts when the request is sent, so it ends here before it ends at the successor.
         var sentAt = context.Now;
-        if (membership.IsClassicNode(successor))
+        if (membership.IsLegacyNode(successor))
         {
             range.OnLeaseGranted(sentAt, successor);
             return;
@@ -438,19 +438,19 @@ internal sealed class ChordProtocol(
         }
 
         var fingerCount = table.Fingers.Count;
-        var index = SetFingersUpTo(table.Successor, _nextFinger);
+        var index = SetFingersUpTo(table.Successor, _nextFingerIndex);
         if (index == fingerCount)
         {
             index = Math.Min(SetFingersUpTo(table.Successor, 0), fingerCount - 1);
         }
 
-        _nextFinger = index + 1;
+        _nextFingerIndex = index + 1;
         FindSuccessor(GetFingerStart(index), result =>
         {
             if (result.Owner is { } owner)
             {
                 table.SetFinger(index, owner);
-                _nextFinger = SetFingersUpTo(owner, index + 1);
+                _nextFingerIndex = SetFingersUpTo(owner, index + 1);
             }
         });
     }
@@ -474,7 +474,7 @@ internal sealed class ChordProtocol(
             membership.IsOnRing
             && table.Predecessor is { } predecessor
             && !membership.PeerMayHoldLease(predecessor)
-            && !membership.IsClassicNode(predecessor)
+            && !membership.IsLegacyNode(predecessor)
         )
         {
             requests.Send(predecessor, requestId => new Ping(requestId), _ => { });
@@ -539,7 +539,7 @@ internal sealed class ChordProtocol(
             return;
         }
 
-        GetNeighbors(candidate, neighbors =>
+        RequestNeighbors(candidate, neighbors =>
         {
             if (neighbors is not null)
             {
@@ -550,7 +550,7 @@ internal sealed class ChordProtocol(
         });
     }
 
-    private void GetNeighbors(NodeRef other, Action<NeighborsResponse?> callback) =>
+    private void RequestNeighbors(NodeRef other, Action<NeighborsResponse?> callback) =>
         requests.Send(
             other,
             requestId => new NeighborsRequest(requestId),

@@ -26,7 +26,7 @@ internal enum KeyHashAlgorithm
 internal sealed record IdSpace(int Bits, KeyHashAlgorithm HashAlgorithm)
 {
     /// <summary>The widest ring whose ids travel as signed 32-bit numbers in the classic protocol.</summary>
-    public const int MaxClassicBits = 31;
+    public const int MaxLegacyBits = 31;
 
     /// <summary>From here on a place is shown by its first digits in hexadecimal.</summary>
     private const int MaxDecimalFormatBits = 32;
@@ -71,8 +71,8 @@ internal sealed record IdSpace(int Bits, KeyHashAlgorithm HashAlgorithm)
     /// <summary>
     /// The place in the classic protocol: its number, or in a wider ring its topmost 31 bits, which keep the order.
     /// </summary>
-    public int ToClassicId(RingId id) =>
-        Bits <= MaxClassicBits ? (int)IdToNumber(id) : (int)(id.HighBits >> (128 - MaxClassicBits));
+    public int ToLegacyId(RingId id) =>
+        Bits <= MaxLegacyBits ? (int)IdToNumber(id) : (int)(id.HighBits >> (128 - MaxLegacyBits));
 
     private RingId ComputeSha1Id(ReadOnlySpan<byte> bytes)
     {

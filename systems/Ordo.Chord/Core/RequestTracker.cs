@@ -7,7 +7,7 @@ namespace Ordo.Chord.Core;
 /// <remarks>Null means that the node asked is silent, out of reach or no part of the ring.</remarks>
 internal sealed class RequestTracker(NodeContext context)
 {
-    private readonly Dictionary<ulong, PendingRequest> _pending = [];
+    private readonly Dictionary<ulong, PendingRequest> _pendingRequests = [];
     private readonly Queue<(Instant Due, ulong RequestId)> _timeoutQueue = new();
     private readonly List<ulong> _failedRequestIds = [];
     private ulong _lastRequestId = context.Random.NextUInt64() >> 1; // Answers to an earlier life of this node find no question.
@@ -53,7 +53,7 @@ internal sealed class RequestTracker(NodeContext context)
     /// </summary>
     public void HandleResponse(NodeRef from, RingResponse response)
     {
-        if (!_pending.Remove(response.RequestId, out var pending))
+        if (!_pendingRequests.Remove(response.RequestId, out var pending))
         {
             return;
         }
@@ -74,7 +74,7 @@ internal sealed class RequestTracker(NodeContext context)
     public void OnConnectionLost(string address)
     {
         _failedRequestIds.Clear();
-        foreach (var (requestId, pending) in _pending)
+        foreach (var (requestId, pending) in _pendingRequests)
         {
             if (pending.To.Address == address)
             {
@@ -94,12 +94,12 @@ internal sealed class RequestTracker(NodeContext context)
         while (_timeoutQueue.TryPeek(out var first) && first.Due <= context.Now)
         {
             _timeoutQueue.Dequeue();
-            if (!_pending.TryGetValue(first.RequestId, out var pending))
+            if (!_pendingRequests.TryGetValue(first.RequestId, out var pending))
             {
                 continue;
             }
 
-            if (pending.Attempts < context.Options.MaxRequestAttempts)
+            if (pending.AttemptCount < context.Options.MaxRequestAttempts)
             {
                 SendAttempt(pending);
             }
@@ -112,20 +112,20 @@ internal sealed class RequestTracker(NodeContext context)
 
     private void StartRequest(PendingRequest pending)
     {
-        _pending.Add(pending.Request.RequestId, pending);
+        _pendingRequests.Add(pending.Request.RequestId, pending);
         SendAttempt(pending);
     }
 
     private void SendAttempt(PendingRequest pending)
     {
-        pending.Attempts++;
+        pending.AttemptCount++;
         _timeoutQueue.Enqueue((context.Now + context.Options.ResponseTimeout, pending.Request.RequestId));
         context.Send(pending.To, pending.Request);
     }
 
     private void FailRequest(ulong requestId)
     {
-        if (_pending.Remove(requestId, out var pending))
+        if (_pendingRequests.Remove(requestId, out var pending))
         {
             OnPeerUnresponsive(pending.To);
             pending.Callback(pending.To, null);
@@ -147,6 +147,6 @@ internal sealed class RequestTracker(NodeContext context)
 
         public Action<NodeRef, RingResponse?> Callback => callback;
 
-        public int Attempts { get; set; }
+        public int AttemptCount { get; set; }
     }
 }

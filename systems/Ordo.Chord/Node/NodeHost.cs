@@ -36,18 +36,18 @@ internal sealed class NodeHost : IAsyncDisposable
     private readonly Dictionary<(RingId Node, ulong RequestId), OperationSubmitted> _pendingOperations = [];
     private readonly Queue<Core.Envelope> _localMessages = new();
     private readonly List<ChordNode> _nodes = [];
-    private readonly DepartedNodeRanges _departedRanges = new();
+    private readonly DepartedLegacyNodeRanges _departedLegacyRanges = new();
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _joinCompletion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _leaveCompletion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly PeerLinkPool _peerLinks;
-    private readonly ClassicProtocolForwarder _classicForwarder;
+    private readonly LegacyProtocolForwarder _legacyForwarder;
     private readonly TimeProvider _clock;
     private readonly ITimer _timer;
     private readonly Action<string> _print;
     private readonly Action<string> _warn;
     private Task _runTask = Task.CompletedTask;
-    private Instant _timerDue = Instant.DistantFuture;
+    private Instant _timerDueAt = Instant.DistantFuture;
     private volatile bool _timerFired;
     private string? _lastJoinError;
     private Instant? _joinFailingSince;
@@ -73,7 +73,7 @@ internal sealed class NodeHost : IAsyncDisposable
             lostAddress => _ = PostEventAsync(new ConnectionLost(lostAddress)),
             warn
         );
-        _classicForwarder = new ClassicProtocolForwarder(options, envelope =>
+        _legacyForwarder = new LegacyProtocolForwarder(options, envelope =>
             _ = PostEventAsync(new EnvelopePosted(envelope))
         );
         _timer = clock.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -157,7 +157,7 @@ internal sealed class NodeHost : IAsyncDisposable
                     newSelf,
                     new SeededRandom((ulong)newSelf.Id.HighBits ^ (ulong)now.Microseconds)
                 );
-                node.ImportEntries(now, [.. previous.Store.GetAll()]);
+                node.ImportLegacyEntries(now, [.. previous.Store.GetAll()]);
                 _nodes[0] = node;
                 return true;
             }
@@ -166,21 +166,21 @@ internal sealed class NodeHost : IAsyncDisposable
     /// <summary>Gives the one node of this host the table of its registry.</summary>
     public Task ApplyRegistryTableAsync(
         RegistryView table,
-        IReadOnlySet<string> classicAddresses,
+        IReadOnlySet<string> legacyAddresses,
         IReadOnlyCollection<NodeRef> unreachable,
         CancellationToken cancellation
     ) =>
         InvokeOnEventLoopAsync(
             (nodes, now) =>
             {
-                _departedRanges.OnRegistryTableChanged(
+                _departedLegacyRanges.OnRegistryTableChanged(
                     now,
-                    _classicForwarder.RegistryView,
-                    _classicForwarder.ClassicAddresses,
+                    _legacyForwarder.RegistryView,
+                    _legacyForwarder.LegacyAddresses,
                     table
                 );
-                _classicForwarder.UpdateRegistryView(table, classicAddresses);
-                nodes[0].ApplyRegistryTable(now, table.Predecessor, table.OtherNodes, classicAddresses, unreachable);
+                _legacyForwarder.UpdateRegistryView(table, legacyAddresses);
+                nodes[0].ApplyRegistryTable(now, table.Predecessor, table.OtherNodes, legacyAddresses, unreachable);
                 return true;
             },
             cancellation
@@ -192,15 +192,15 @@ internal sealed class NodeHost : IAsyncDisposable
     /// <returns>
     /// Whether the place had no text; null when no such node has left, and the key is an ordinary one.
     /// </returns>
-    public async Task<bool?> ImportFromDepartedNodeAsync(string key, string text, CancellationToken cancellation)
+    public async Task<bool?> ImportKeyFromDepartedNodeAsync(string key, string text, CancellationToken cancellation)
     {
         var isNumber =
             int.TryParse(key, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            && number < 1L << Math.Min(Options.IdSpace.Bits, IdSpace.MaxClassicBits);
+            && number < 1L << Math.Min(Options.IdSpace.Bits, IdSpace.MaxLegacyBits);
         return isNumber && Options.UsesRegistry
             ? await InvokeOnEventLoopAsync(
                 (nodes, now) =>
-                    ImportFromDepartedNode(
+                    ImportKeyFromDepartedNode(
                         nodes[0],
                         now,
                         new EntryName(Options.IdSpace.NumberToId(number), null),
@@ -251,7 +251,7 @@ internal sealed class NodeHost : IAsyncDisposable
         await _runTask;
         await _timer.DisposeAsync();
         await _peerLinks.DisposeAsync();
-        _classicForwarder.Dispose();
+        _legacyForwarder.Dispose();
     }
 
     private static RpcException CreateStoppedError() =>
@@ -311,10 +311,10 @@ internal sealed class NodeHost : IAsyncDisposable
         }
     }
 
-    private bool? ImportFromDepartedNode(ChordNode node, Instant now, EntryName name, string text)
+    private bool? ImportKeyFromDepartedNode(ChordNode node, Instant now, EntryName name, string text)
     {
         if (
-            !_departedRanges.CoversKeyId(now, name.KeyId)
+            !_departedLegacyRanges.CoversKeyId(now, name.KeyId)
             || !node.OwnedRange.Owns(name.KeyId)
             || node.State != NodeState.Member
         )
@@ -329,7 +329,7 @@ internal sealed class NodeHost : IAsyncDisposable
         }
 
         PrintIfSaveOperation(OperationKind.PutIfAbsent, Options.IdSpace.FormatId(name.KeyId));
-        node.ImportEntries(
+        node.ImportLegacyEntries(
             now,
             [
                 StoreEntry.CreateNextVersion(
@@ -478,7 +478,7 @@ internal sealed class NodeHost : IAsyncDisposable
 
     private void SubmitOperation(OperationSubmitted submitted, Instant now)
     {
-        var node = FindClosestPrecedingNode(Options.IdSpace.HashKey(submitted.Key));
+        var node = FindClosestPrecedingLocalNode(Options.IdSpace.HashKey(submitted.Key));
         var requestId = node.SubmitOperation(now, submitted.Kind, submitted.Key, submitted.Text);
         _pendingOperations.Add((node.Self.Id, requestId), submitted);
     }
@@ -493,7 +493,7 @@ internal sealed class NodeHost : IAsyncDisposable
     }
 
     /// <summary>The node of this host that lies nearest before a place.</summary>
-    private ChordNode FindClosestPrecedingNode(RingId id)
+    private ChordNode FindClosestPrecedingLocalNode(RingId id)
     {
         var nearest = _nodes[0];
         foreach (var node in _nodes)
@@ -575,9 +575,9 @@ internal sealed class NodeHost : IAsyncDisposable
         {
             _localMessages.Enqueue(envelope);
         }
-        else if (_classicForwarder.ClassicAddresses.Contains(envelope.To.Address))
+        else if (_legacyForwarder.LegacyAddresses.Contains(envelope.To.Address))
         {
-            _classicForwarder.Forward(envelope);
+            _legacyForwarder.Forward(envelope);
         }
         else
         {
@@ -593,10 +593,10 @@ internal sealed class NodeHost : IAsyncDisposable
             due = Instant.Min(due, node.NextTickAt);
         }
 
-        if (due != _timerDue || _timerFired)
+        if (due != _timerDueAt || _timerFired)
         {
             // The system's timers may fire a moment early: it is set again then.
-            (_timerDue, _timerFired) = (due, false);
+            (_timerDueAt, _timerFired) = (due, false);
             var delay =
                 TimeSpan.FromMicroseconds(Math.Max(0, (due - now).TotalMicroseconds)) + TimeSpan.FromMilliseconds(1);
             _timer.Change(due == Instant.DistantFuture ? Timeout.InfiniteTimeSpan : delay, Timeout.InfiniteTimeSpan);

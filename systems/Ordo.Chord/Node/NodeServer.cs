@@ -28,17 +28,17 @@ internal sealed class NodeServer : IAsyncDisposable
     private readonly NodeServerOptions _options;
     private readonly LinePrinter _printer;
     private readonly Action<string> _warn;
-    private readonly TaskCompletionSource<NodeHost> _hostStarted = new(
+    private readonly TaskCompletionSource<NodeHost> _startedHostSource = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
-    private readonly TaskCompletionSource<NodeHost> _hostReady = new(
+    private readonly TaskCompletionSource<NodeHost> _readyHostSource = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
-    private readonly CancellationTokenSource _stop = new();
+    private readonly CancellationTokenSource _stopSource = new();
     private readonly KestrelHost _grpcHost;
     private readonly PeerProtocolDetector _protocolDetector;
     private readonly RegistryClient? _registryClient;
-    private NodeHost? _host;
+    private NodeHost? _nodeHost;
     private Task _registryPollTask = Task.CompletedTask;
     private RingCrawler? _crawler;
     private KestrelHost? _webHost;
@@ -53,19 +53,22 @@ internal sealed class NodeServer : IAsyncDisposable
             : null;
         _grpcHost = ChordListener.Create(options.Address);
         _grpcHost.AddGrpcService(
-            new ClassicNodeService(_hostReady.Task, RefreshRegistryTableAsync),
+            new LegacyNodeService(_readyHostSource.Task, RefreshRegistryTableAsync),
             ChordListener.MaxMessageBytes
         );
-        _grpcHost.AddGrpcService(new NodeFacadeService(_hostReady.Task), ChordListener.MaxMessageBytes);
-        _grpcHost.AddGrpcService(new ChordService(_hostReady.Task), ChordListener.MaxMessageBytes);
-        _grpcHost.AddGrpcService(new RingService(_hostStarted.Task, _grpcHost.Stopping), ChordListener.MaxMessageBytes);
+        _grpcHost.AddGrpcService(new NodeCompatibilityService(_readyHostSource.Task), ChordListener.MaxMessageBytes);
+        _grpcHost.AddGrpcService(new ChordService(_readyHostSource.Task), ChordListener.MaxMessageBytes);
+        _grpcHost.AddGrpcService(
+            new RingPeerService(_startedHostSource.Task, _grpcHost.Stopping),
+            ChordListener.MaxMessageBytes
+        );
         _printer = new LinePrinter(output);
     }
 
-    public NodeHost Host => _host!;
+    public NodeHost NodeHost => _nodeHost!;
 
     /// <summary>Ends when the node cannot go on.</summary>
-    public Task Completion => Host.Completion;
+    public Task Completion => NodeHost.Completion;
 
     /// <summary>Listens, comes onto the ring, and says so on the output.</summary>
     /// <param name="output">Receives the console lines of the node.</param>
@@ -107,28 +110,28 @@ internal sealed class NodeServer : IAsyncDisposable
     /// <exception cref="CommandException">The node has left, but no other node took its keys.</exception>
     public async Task LeaveAsync()
     {
-        await _stop.CancelAsync();
+        await _stopSource.CancelAsync();
         await _registryPollTask;
         if (_registryClient is not null)
         {
             // A node that registered since the last poll may be the only one that stays.
-            await _registryClient.RefreshTableAsync(Host, null, CancellationToken.None);
+            await _registryClient.RefreshTableAsync(NodeHost, null, CancellationToken.None);
         }
 
-        await Host.LeaveAsync();
-        await await Task.WhenAny(Host.Completion, Host.LeaveCompleted);
-        var error = await Host.InvokeOnEventLoopAsync(
+        await NodeHost.LeaveAsync();
+        await await Task.WhenAny(NodeHost.Completion, NodeHost.LeaveCompleted);
+        var error = await NodeHost.InvokeOnEventLoopAsync(
             (nodes, _) => nodes.Select(node => node.LeaveError).FirstOrDefault(error => error is not null)
         );
         if (_registryClient is not null)
         {
             await _registryClient.DeregisterAsync();
-            error ??= await new ClassicKeyHandover(Host, _protocolDetector, _warn).HandOverKeysAsync();
+            error ??= await new LegacyKeyHandover(NodeHost, _protocolDetector, _warn).HandOverKeysAsync();
         }
 
         await Task.Delay(LingerAfterLeave);
         await _grpcHost.StopAsync();
-        _printer.Print(ClassicProtocolStrings.ShuttingDown);
+        _printer.Print(LegacyProtocolStrings.ShuttingDownMessage);
         if (error is not null)
         {
             throw new CommandException(
@@ -140,18 +143,18 @@ internal sealed class NodeServer : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        _hostStarted.TrySetException(CreateStoppingError());
-        _hostReady.TrySetException(CreateStoppingError());
-        await _stop.CancelAsync();
+        _startedHostSource.TrySetException(CreateStoppingError());
+        _readyHostSource.TrySetException(CreateStoppingError());
+        await _stopSource.CancelAsync();
         await _registryPollTask;
         await (_webHost?.DisposeAsync() ?? ValueTask.CompletedTask);
         _crawler?.Dispose();
         await _grpcHost.StopAsync();
         await _grpcHost.DisposeAsync();
-        await (_host?.DisposeAsync() ?? ValueTask.CompletedTask);
+        await (_nodeHost?.DisposeAsync() ?? ValueTask.CompletedTask);
         _registryClient?.Dispose();
         await _printer.DisposeAsync();
-        _stop.Dispose();
+        _stopSource.Dispose();
     }
 
     private static RpcException CreateStoppingError() =>
@@ -182,8 +185,8 @@ internal sealed class NodeServer : IAsyncDisposable
             await JoinWithRegistryAsync(_registryClient, cancellation);
         }
 
-        _hostReady.SetResult(Host);
-        _printer.Print(await Host.InvokeOnEventLoopAsync((nodes, _) => FormatStatusLine(nodes[0]), cancellation));
+        _readyHostSource.SetResult(NodeHost);
+        _printer.Print(await NodeHost.InvokeOnEventLoopAsync((nodes, _) => FormatStatusLine(nodes[0]), cancellation));
     }
 
     private async Task JoinWithoutRegistryAsync(CancellationToken cancellation)
@@ -195,13 +198,13 @@ internal sealed class NodeServer : IAsyncDisposable
         var ids = await NodeIdAllocator.AllocateAsync(
             chordOptions.IdSpace,
             _options.Address,
-            _options.VirtualNodes,
+            _options.VirtualNodeCount,
             _options.SeedAddress,
             cancellation
         );
         var nodes = ids.ConvertAll(id => CreateNode(chordOptions, id));
-        var host = StartHost(chordOptions, nodes);
-        _hostStarted.SetResult(host);
+        var host = StartNodeHost(chordOptions, nodes);
+        _startedHostSource.SetResult(host);
         await host.InvokeOnEventLoopAsync(
             (_, now) =>
             {
@@ -223,7 +226,7 @@ internal sealed class NodeServer : IAsyncDisposable
         try
         {
             var chordOptions = _options.ToChordOptions(new IdSpace(bits, KeyHashAlgorithm.Adler32));
-            var host = StartHost(
+            var host = StartNodeHost(
                 chordOptions,
                 [CreateNode(chordOptions, chordOptions.IdSpace.NumberToId(registry.NodeId))]
             );
@@ -231,10 +234,10 @@ internal sealed class NodeServer : IAsyncDisposable
 
             // Others see it in the table already. What they say waits until it has its place: a node that says it has
             // none is not asked again for a while.
-            _hostStarted.SetResult(host);
-            _registryPollTask = registry.PollTableAsync(host, _stop.Token);
+            _startedHostSource.SetResult(host);
+            _registryPollTask = registry.PollTableAsync(host, _stopSource.Token);
             await WaitUntilJoinedAsync(host, cancellation);
-            await new ClassicKeyHandover(host, _protocolDetector, _warn).TakeOverKeysAsync(cancellation);
+            await new LegacyKeyHandover(host, _protocolDetector, _warn).TakeOverKeysAsync(cancellation);
         }
         catch (OperationCanceledException)
         {
@@ -260,11 +263,11 @@ internal sealed class NodeServer : IAsyncDisposable
         }
     }
 
-    private NodeHost StartHost(ChordOptions chordOptions, IReadOnlyList<ChordNode> nodes)
+    private NodeHost StartNodeHost(ChordOptions chordOptions, IReadOnlyList<ChordNode> nodes)
     {
-        _host = new NodeHost(chordOptions, _options.Address, _options.TimeProvider, _printer.Print, _warn);
-        _host.Start(nodes);
-        return _host;
+        _nodeHost = new NodeHost(chordOptions, _options.Address, _options.TimeProvider, _printer.Print, _warn);
+        _nodeHost.Start(nodes);
+        return _nodeHost;
     }
 
     private ChordNode CreateNode(ChordOptions chordOptions, RingId id) =>
@@ -275,7 +278,7 @@ internal sealed class NodeServer : IAsyncDisposable
         );
 
     private Task RefreshRegistryTableAsync(int requestedId, CancellationToken cancellation) =>
-        _registryClient?.RefreshTableAsync(Host, requestedId, cancellation) ?? Task.CompletedTask;
+        _registryClient?.RefreshTableAsync(NodeHost, requestedId, cancellation) ?? Task.CompletedTask;
 
     private static string FormatStatusLine(ChordNode node)
     {

@@ -19,7 +19,7 @@ internal sealed record NodeServerOptions(HostAndPort Address)
     public int ReplicationFactor { get; init; } = 3;
 
     /// <summary>How many places the node has, in a ring without a registry.</summary>
-    public int VirtualNodes { get; init; } = 1;
+    public int VirtualNodeCount { get; init; } = 1;
 
     /// <summary>The port of its page; null for none.</summary>
     public int? WebPort { get; init; }

@@ -20,10 +20,10 @@ internal sealed class NodeMonitor(
     private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(0.05);
 
     private readonly Lock _lock = new();
-    private readonly FailureDetector _detector = new(options);
+    private readonly FailureDetector _failureDetector = new(options);
 
     // Touched by the loop alone, in which every probe begins.
-    private readonly Dictionary<string, ClassicProtocolClient> _peers = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, LegacyProtocolClient> _clientsByAddress = new(StringComparer.Ordinal);
     private RegistryTable? _lastPrunedTable;
 
     /// <summary>Runs until it is cancelled.</summary>
@@ -46,7 +46,7 @@ internal sealed class NodeMonitor(
                     inFlight.Add(CheckNodeAsync(node, stop));
                 }
 
-                PruneUnusedPeers();
+                PruneUnusedClients();
             } while (await timer.WaitForNextTickAsync(stop));
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -55,13 +55,13 @@ internal sealed class NodeMonitor(
         }
         finally
         {
-            DisposePeers([.. _peers.Keys]);
+            DisposeClients([.. _clientsByAddress.Keys]);
         }
     }
 
     /// <summary>Asks a node who it is.</summary>
     /// <exception cref="OperationCanceledException"><paramref name="stop"/> fired.</exception>
-    internal static async Task<ProbeOutcome> ProbeAsync(ClassicProtocolClient peer, CancellationToken stop)
+    internal static async Task<ProbeOutcome> ProbeAsync(LegacyProtocolClient peer, CancellationToken stop)
     {
         try
         {
@@ -82,8 +82,8 @@ internal sealed class NodeMonitor(
     {
         lock (_lock)
         {
-            _detector.UpdateRegistryTable(tableManager.Table, Now());
-            return _detector.StartDueProbes(Now());
+            _failureDetector.UpdateRegistryTable(tableManager.Table, Now());
+            return _failureDetector.StartDueProbes(Now());
         }
     }
 
@@ -91,13 +91,13 @@ internal sealed class NodeMonitor(
     {
         try
         {
-            var outcome = GetOrCreatePeer(node.Address) is { } peer
+            var outcome = GetOrCreateClient(node.Address) is { } peer
                 ? await ProbeAsync(peer, stop)
                 : new ProbeOutcome.ConnectionFailed();
             string? deathReason;
             lock (_lock)
             {
-                deathReason = _detector.CompleteProbe(node, outcome, Now());
+                deathReason = _failureDetector.CompleteProbe(node, outcome, Now());
             }
 
             if (deathReason is not null && tableManager.RemoveNode(node))
@@ -115,34 +115,34 @@ internal sealed class NodeMonitor(
         }
     }
 
-    private ClassicProtocolClient? GetOrCreatePeer(string address)
+    private LegacyProtocolClient? GetOrCreateClient(string address)
     {
-        if (_peers.TryGetValue(address, out var existing))
+        if (_clientsByAddress.TryGetValue(address, out var existing))
         {
             return existing;
         }
 
         return HostAndPort.TryParse(address, out var parsed)
-            ? _peers[address] = new ClassicProtocolClient(parsed, options.ResponseTimeout)
+            ? _clientsByAddress[address] = new LegacyProtocolClient(parsed, options.ResponseTimeout)
             : null;
     }
 
-    private void PruneUnusedPeers()
+    private void PruneUnusedClients()
     {
         var table = tableManager.Table;
         if (!ReferenceEquals(table, _lastPrunedTable))
         {
             _lastPrunedTable = table;
             var needed = table.Nodes.Select(node => node.Address).ToHashSet(StringComparer.Ordinal);
-            DisposePeers([.. _peers.Keys.Where(address => !needed.Contains(address))]);
+            DisposeClients([.. _clientsByAddress.Keys.Where(address => !needed.Contains(address))]);
         }
     }
 
-    private void DisposePeers(List<string> addresses)
+    private void DisposeClients(List<string> addresses)
     {
         foreach (var address in addresses)
         {
-            _peers.Remove(address, out var peer);
+            _clientsByAddress.Remove(address, out var peer);
             peer?.Dispose();
         }
     }

@@ -15,7 +15,7 @@ internal sealed record RegistryOptions(HostAndPort Address, int IdBits, string D
     /// </remarks>
     public bool ResetIfAllNodesDead { get; init; }
 
-    public FailureDetectorOptions DetectorOptions { get; init; } = new();
+    public FailureDetectorOptions FailureDetectorOptions { get; init; } = new();
 
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 }

@@ -13,8 +13,8 @@ internal sealed class RegistryServer : IAsyncDisposable
 
     private readonly KestrelHost _grpcHost;
     private readonly StorageLock _directoryLock;
-    private readonly CancellationTokenSource _stop = new();
-    private Task _monitorTask = Task.CompletedTask;
+    private readonly CancellationTokenSource _stopSource = new();
+    private Task _nodeMonitorTask = Task.CompletedTask;
 
     private RegistryServer(KestrelHost grpcHost, StorageLock directoryLock, RegistryTableManager tableManager)
     {
@@ -23,7 +23,7 @@ internal sealed class RegistryServer : IAsyncDisposable
     }
 
     /// <summary>Completes when the registry has ended; with a failure when it could not go on.</summary>
-    public Task Completion => _monitorTask;
+    public Task Completion => _nodeMonitorTask;
 
     internal RegistryTableManager TableManager { get; }
 
@@ -44,13 +44,13 @@ internal sealed class RegistryServer : IAsyncDisposable
             var file = new RegistryTableFile(disk);
             var table = await RegistryTableLoader.LoadOrCreateAsync(file, options, log);
             var tableManager = new RegistryTableManager(table, file, print);
-            var monitor = new NodeMonitor(tableManager, options.DetectorOptions, options.TimeProvider, log);
+            var monitor = new NodeMonitor(tableManager, options.FailureDetectorOptions, options.TimeProvider, log);
             grpcHost = ChordListener.Create(options.Address);
-            grpcHost.AddGrpcService(new ClassicRegistryService(tableManager), MaxRequestBytes);
-            grpcHost.AddGrpcService(new RegistryFacadeService(tableManager), MaxRequestBytes);
+            grpcHost.AddGrpcService(new LegacyRegistryService(tableManager), MaxRequestBytes);
+            grpcHost.AddGrpcService(new RegistryCompatibilityService(tableManager), MaxRequestBytes);
             await grpcHost.StartAsync();
             var server = new RegistryServer(grpcHost, directoryLock, tableManager);
-            server._monitorTask = monitor.RunAsync(server._stop.Token);
+            server._nodeMonitorTask = monitor.RunAsync(server._stopSource.Token);
             return server;
         }
         catch
@@ -67,13 +67,13 @@ internal sealed class RegistryServer : IAsyncDisposable
         try
         {
             await _grpcHost.StopAsync();
-            await _stop.CancelAsync();
-            await _monitorTask;
+            await _stopSource.CancelAsync();
+            await _nodeMonitorTask;
         }
         finally
         {
             await _grpcHost.DisposeAsync();
-            _stop.Dispose();
+            _stopSource.Dispose();
             _directoryLock.Dispose();
         }
     }

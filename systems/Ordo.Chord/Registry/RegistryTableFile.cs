@@ -15,7 +15,7 @@ internal sealed class RegistryTableFile(IDisk disk)
     /// <summary>
     /// Far above the largest table: <see cref="RegistryTable.MaxNodes"/> nodes with the longest host names are 18 MB.
     /// </summary>
-    private const long MaxBytes = 32 * 1024 * 1024;
+    private const long MaxFileBytes = 32 * 1024 * 1024;
 
     /// <summary>Reads the table; null when none was ever written.</summary>
     /// <exception cref="CommandException">The file is not what was written.</exception>
@@ -28,7 +28,7 @@ internal sealed class RegistryTableFile(IDisk disk)
         }
 
         using var file = disk.OpenFile(FileName, FileAccess.Read);
-        var bytes = new byte[Math.Min(file.Length, MaxBytes)];
+        var bytes = new byte[Math.Min(file.Length, MaxFileBytes)];
         var read = file.Read(0, bytes);
         return RegistryTableCodec.TryDecode(bytes.AsSpan(0, read), out var error)
             ?? throw new CommandException(

@@ -23,7 +23,7 @@ internal static class RegistryTableLoader
                 : RegistryTable.CreateEmpty(options.IdBits);
         }
 
-        if (options.ResetIfAllNodesDead && !await IsAnyNodeAliveAsync(stored, options.DetectorOptions))
+        if (options.ResetIfAllNodesDead && !await IsAnyNodeAliveAsync(stored, options.FailureDetectorOptions))
         {
             log($"no node of the ring in '{options.DataDirectory}' answers: a new ring begins.");
             return RegistryTable.CreateEmpty(options.IdBits);
@@ -89,7 +89,7 @@ internal static class RegistryTableLoader
             return false;
         }
 
-        using var peer = new ClassicProtocolClient(parsed, timeout);
+        using var peer = new LegacyProtocolClient(parsed, timeout);
         return await NodeMonitor.ProbeAsync(peer, cancellation) is ProbeOutcome.Identified identified
             && ids.Contains(identified.Id);
     }

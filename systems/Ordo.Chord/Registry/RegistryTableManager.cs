@@ -47,7 +47,7 @@ internal sealed class RegistryTableManager(RegistryTable table, RegistryTableFil
 
             _table = next;
             print(
-                ClassicProtocolStrings.FormatIdAssigned(
+                LegacyProtocolStrings.FormatIdAssigned(
                     added.Id,
                     next.GetSuccessor(added).Id,
                     next.GetPredecessor(added).Id

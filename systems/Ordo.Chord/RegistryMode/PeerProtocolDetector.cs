@@ -16,7 +16,7 @@ namespace Ordo.Chord.RegistryMode;
 internal sealed class PeerProtocolDetector(TimeProvider clock)
 {
     /// <summary>How many are asked at once; the others have their turn with the next table.</summary>
-    private const int MaxConcurrency = 64;
+    private const int MaxConcurrentProbes = 64;
 
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
 
@@ -26,11 +26,11 @@ internal sealed class PeerProtocolDetector(TimeProvider clock)
     private static readonly TimeSpan ProbeRetryDelay = TimeSpan.FromSeconds(5);
 
     private readonly HashSet<NodeRef> _nativeNodes = [];
-    private readonly HashSet<NodeRef> _classicNodes = [];
+    private readonly HashSet<NodeRef> _legacyNodes = [];
     private readonly Dictionary<NodeRef, long> _unresponsiveSince = [];
 
     /// <summary>The addresses of classic nodes. Each look makes another set.</summary>
-    public IReadOnlySet<string> ClassicAddresses { get; private set; } = new HashSet<string>();
+    public IReadOnlySet<string> LegacyAddresses { get; private set; } = new HashSet<string>();
 
     /// <summary>The nodes that have never answered, nor refused to: they may be there, and this one slow.</summary>
     public IReadOnlyCollection<NodeRef> UnresponsiveNodes => [.. _unresponsiveSince.Keys];
@@ -39,7 +39,7 @@ internal sealed class PeerProtocolDetector(TimeProvider clock)
     public async Task DetectAsync(IReadOnlyCollection<NodeRef> nodes, CancellationToken cancellation)
     {
         _nativeNodes.IntersectWith(nodes);
-        _classicNodes.IntersectWith(nodes);
+        _legacyNodes.IntersectWith(nodes);
         foreach (var removed in _unresponsiveSince.Keys.Except(nodes).ToList())
         {
             _unresponsiveSince.Remove(removed);
@@ -47,20 +47,20 @@ internal sealed class PeerProtocolDetector(TimeProvider clock)
 
         var unknown = nodes.Where(IsProbeDue).ToArray();
         Random.Shared.Shuffle(unknown);
-        await Task.WhenAll([.. unknown.Take(MaxConcurrency).Select(node => ProbeAsync(node, cancellation))]);
-        ClassicAddresses = _classicNodes.Select(node => node.Address).ToHashSet();
+        await Task.WhenAll([.. unknown.Take(MaxConcurrentProbes).Select(node => ProbeAsync(node, cancellation))]);
+        LegacyAddresses = _legacyNodes.Select(node => node.Address).ToHashSet();
     }
 
     /// <summary>Whether a node has ever answered, or asked.</summary>
-    public bool IsProtocolKnown(NodeRef node) => _nativeNodes.Contains(node) || _classicNodes.Contains(node);
+    public bool IsProtocolKnown(NodeRef node) => _nativeNodes.Contains(node) || _legacyNodes.Contains(node);
 
     /// <summary>A node has asked for keys in the classic protocol: it is about to listen.</summary>
-    public void MarkAsClassic(NodeRef node)
+    public void MarkAsLegacy(NodeRef node)
     {
         if (!IsProtocolKnown(node))
         {
             _unresponsiveSince.Remove(node);
-            _classicNodes.Add(node);
+            _legacyNodes.Add(node);
         }
     }
 
@@ -85,7 +85,7 @@ internal sealed class PeerProtocolDetector(TimeProvider clock)
                     _nativeNodes.Add(node);
                     break;
                 case StatusCode.Unimplemented:
-                    _classicNodes.Add(node);
+                    _legacyNodes.Add(node);
                     break;
                 default:
                     if (clock.GetElapsedTime(startedAt) >= ProbeTimeout / 2)

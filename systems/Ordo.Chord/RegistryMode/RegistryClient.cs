@@ -28,9 +28,9 @@ internal sealed class RegistryClient(
     /// <summary>How often the table is asked for.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
-    private readonly ClassicProtocolClient _registry = new(registry, CallTimeout);
+    private readonly LegacyProtocolClient _protocolClient = new(registry, CallTimeout);
     private readonly SemaphoreSlim _refreshLock = new(1);
-    private bool _isFailing;
+    private bool _isRefreshFailing;
 
     public int NodeId { get; private set; }
 
@@ -41,15 +41,15 @@ internal sealed class RegistryClient(
     /// </exception>
     public async Task<int> RegisterAsync(CancellationToken cancellation)
     {
-        using var registration = new ClassicProtocolClient(registry, RegistrationTimeout);
+        using var registration = new LegacyProtocolClient(registry, RegistrationTimeout);
         var response = await registration.RegisterAsync(self, cancellation);
-        if (response.Id == ClassicProtocolStrings.NoNodeId)
+        if (response.Id == LegacyProtocolStrings.NoNodeId)
         {
             throw new RpcException(new Status(StatusCode.FailedPrecondition, response.M));
         }
 
         var isNumber = int.TryParse(response.M, NumberStyles.None, CultureInfo.InvariantCulture, out var bits);
-        if (!isNumber || bits is < 1 or > IdSpace.MaxClassicBits || response.Id < 0 || response.Id >= 1L << bits)
+        if (!isNumber || bits is < 1 or > IdSpace.MaxLegacyBits || response.Id < 0 || response.Id >= 1L << bits)
         {
             var error = $"it gave the id {response.Id} in a ring of '{response.M}' bits, which makes no sense";
             throw new RpcException(new Status(StatusCode.FailedPrecondition, error));
@@ -63,7 +63,7 @@ internal sealed class RegistryClient(
     {
         try
         {
-            await _registry.DeregisterAsync(NodeId);
+            await _protocolClient.DeregisterAsync(NodeId);
         }
         catch (RpcException failure)
         {
@@ -110,21 +110,21 @@ internal sealed class RegistryClient(
 
             if (requestedId is { } id)
             {
-                peerDetector.MarkAsClassic(table.FindOwner(host.Options.IdSpace.NumberToId(id)));
+                peerDetector.MarkAsLegacy(table.FindOwner(host.Options.IdSpace.NumberToId(id)));
             }
 
             await ApplyTableAsync(host, table, cancellation);
-            if (_isFailing)
+            if (_isRefreshFailing)
             {
-                _isFailing = false;
+                _isRefreshFailing = false;
                 warn($"the registry at {registry} answers again");
             }
         }
         catch (RpcException failure)
         {
-            if (!_isFailing && !host.Completion.IsCompleted)
+            if (!_isRefreshFailing && !host.Completion.IsCompleted)
             {
-                _isFailing = true;
+                _isRefreshFailing = true;
                 var isFull = failure.StatusCode == StatusCode.FailedPrecondition;
                 var error = isFull ? "has no place for this node any more" : "does not answer";
                 warn($"the registry at {registry} {error} ({failure.Status.Detail}): the ring goes on without it");
@@ -138,7 +138,7 @@ internal sealed class RegistryClient(
 
     public void Dispose()
     {
-        _registry.Dispose();
+        _protocolClient.Dispose();
         _refreshLock.Dispose();
     }
 
@@ -148,7 +148,7 @@ internal sealed class RegistryClient(
         pft_output fingerTable;
         try
         {
-            fingerTable = await _registry.PopulateFingerTableAsync(NodeId, cancellation);
+            fingerTable = await _protocolClient.PopulateFingerTableAsync(NodeId, cancellation);
         }
         catch (RpcException failure) when (failure.StatusCode == StatusCode.NotFound)
         {
@@ -157,7 +157,7 @@ internal sealed class RegistryClient(
         catch (RpcException failure) when (failure.StatusCode is StatusCode.Unknown or StatusCode.Internal)
         {
             // Registries of another make stumble over an id that they do not know.
-            var chordInfo = await _registry.GetChordInfoAsync(cancellation);
+            var chordInfo = await _protocolClient.GetChordInfoAsync(cancellation);
             if (IsRegisteredAsSelf(chordInfo.Info) == true)
             {
                 throw;
@@ -166,7 +166,7 @@ internal sealed class RegistryClient(
             return null;
         }
 
-        var (entries, isComplete) = await GetAllEntriesAsync(fingerTable, cancellation);
+        var (entries, isComplete) = await GetAllNodeEntriesAsync(fingerTable, cancellation);
         return IsRegisteredAsSelf(entries) ?? !isComplete
             ? RegistryView.Parse(
                 space,
@@ -180,14 +180,14 @@ internal sealed class RegistryClient(
     /// <summary>
     /// All nodes of the table; those that this node's own fingers tell where the registry tells no more.
     /// </summary>
-    private async Task<(IReadOnlyList<string> Entries, bool IsComplete)> GetAllEntriesAsync(
+    private async Task<(IReadOnlyList<string> Entries, bool IsComplete)> GetAllNodeEntriesAsync(
         pft_output fingerTable,
         CancellationToken cancellation
     )
     {
         try
         {
-            return ((await _registry.GetChordInfoAsync(cancellation)).Info, true);
+            return ((await _protocolClient.GetChordInfoAsync(cancellation)).Info, true);
         }
         catch (RpcException failure) when (failure.StatusCode == StatusCode.Unimplemented)
         {
@@ -203,7 +203,7 @@ internal sealed class RegistryClient(
         bool? isSelf = null;
         foreach (var text in entries)
         {
-            if (ClassicNodeEntry.TryParse(text, out var entry) && entry.Id == NodeId)
+            if (LegacyNodeEntry.TryParse(text, out var entry) && entry.Id == NodeId)
             {
                 isSelf = isSelf == true || entry.Address == self.ToString();
             }
@@ -217,7 +217,7 @@ internal sealed class RegistryClient(
         await peerDetector.DetectAsync(table.OtherNodes, cancellation);
         await host.ApplyRegistryTableAsync(
             table.FilterNodes(peerDetector.IsProtocolKnown),
-            peerDetector.ClassicAddresses,
+            peerDetector.LegacyAddresses,
             peerDetector.UnresponsiveNodes,
             cancellation
         );

@@ -37,9 +37,9 @@ internal sealed class RegistryView
         foreach (var text in entries.Take(MaxNodes))
         {
             if (
-                ClassicNodeEntry.TryParse(text, out var entry)
+                LegacyNodeEntry.TryParse(text, out var entry)
                 && entry.Id < 1L << space.Bits
-                && entry.Id != space.ToClassicId(self.Id)
+                && entry.Id != space.ToLegacyId(self.Id)
                 && entry.Address != self.Address
             )
             {

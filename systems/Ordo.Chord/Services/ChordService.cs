@@ -25,18 +25,20 @@ internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBas
         var keys = node.Store.CountLiveKeys(node.OwnedRange.Start, node.Self.Id);
         return new NodeDescription
         {
-            Self = RingCodec.ToWire(node.Self),
+            Self = RingMessageCodec.ToWire(node.Self),
             Bits = node.Options.IdSpace.Bits,
             Hash = node.Options.IdSpace.HashAlgorithm == KeyHashAlgorithm.Sha1 ? "sha1" : "adler32",
             Mode = node.Options.UsesRegistry ? "registry" : "ring",
             Replicas = node.Options.ReplicationFactor,
-            Predecessor = node.RoutingTable.Predecessor is { } predecessor ? RingCodec.ToWire(predecessor) : null,
-            Successors = { node.RoutingTable.Successors.Select(RingCodec.ToWire) },
+            Predecessor = node.RoutingTable.Predecessor is { } predecessor
+                ? RingMessageCodec.ToWire(predecessor)
+                : null,
+            Successors = { node.RoutingTable.Successors.Select(RingMessageCodec.ToWire) },
             Fingers = { GetFingerRanges(node) },
             KeyCount = keys,
             ReplicaCount = node.Store.LiveKeyCount - keys,
-            RangeStart = RingCodec.ToWire(node.OwnedRange.Start),
-            LocalNodes = { nodes.Select(localNode => RingCodec.ToWire(localNode.Self)) },
+            RangeStart = RingMessageCodec.ToWire(node.OwnedRange.Start),
+            LocalNodes = { nodes.Select(localNode => RingMessageCodec.ToWire(localNode.Self)) },
         };
     }
 
@@ -56,8 +58,8 @@ internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBas
             {
                 FirstIndex = first,
                 LastIndex = last,
-                Start = RingCodec.ToWire(node.Options.IdSpace.GetFingerStart(node.Self.Id, first)),
-                Node = RingCodec.ToWire(fingers[first] ?? node.Self),
+                Start = RingMessageCodec.ToWire(node.Options.IdSpace.GetFingerStart(node.Self.Id, first)),
+                Node = RingMessageCodec.ToWire(fingers[first] ?? node.Self),
             };
             first = last + 1;
         }
@@ -65,7 +67,7 @@ internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBas
 
     public override async Task<GetReply> Get(GetRequest request, ServerCallContext context)
     {
-        var (_, outcome) = await GrpcOperations.ExecuteAsync(
+        var (_, outcome) = await GrpcKeyOperations.ExecuteAsync(
             hostReady,
             OperationKind.Get,
             request.Key,
@@ -73,7 +75,7 @@ internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBas
             context.CancellationToken
         );
         return outcome.Kind == OutcomeKind.Success
-            ? new GetReply { Text = outcome.Text ?? "", Owner = RingCodec.ToWire(outcome.Owner!) }
+            ? new GetReply { Text = outcome.Text ?? "", Owner = RingMessageCodec.ToWire(outcome.Owner!) }
             : throw new RpcException(
                 new Status(
                     StatusCode.NotFound,
@@ -85,19 +87,23 @@ internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBas
     public override async Task<PutReply> Put(PutRequest request, ServerCallContext context)
     {
         var kind = request.OnlyIfAbsent ? OperationKind.PutIfAbsent : OperationKind.Put;
-        var (_, outcome) = await GrpcOperations.ExecuteAsync(
+        var (_, outcome) = await GrpcKeyOperations.ExecuteAsync(
             hostReady,
             kind,
             request.Key,
             request.Text,
             context.CancellationToken
         );
-        return new PutReply { Saved = outcome.Kind == OutcomeKind.Success, Owner = RingCodec.ToWire(outcome.Owner!) };
+        return new PutReply
+        {
+            Saved = outcome.Kind == OutcomeKind.Success,
+            Owner = RingMessageCodec.ToWire(outcome.Owner!),
+        };
     }
 
     public override async Task<RemoveReply> Remove(RemoveRequest request, ServerCallContext context)
     {
-        var (_, outcome) = await GrpcOperations.ExecuteAsync(
+        var (_, outcome) = await GrpcKeyOperations.ExecuteAsync(
             hostReady,
             OperationKind.Remove,
             request.Key,
@@ -107,13 +113,13 @@ internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBas
         return new RemoveReply
         {
             Removed = outcome.Kind == OutcomeKind.Success,
-            Owner = RingCodec.ToWire(outcome.Owner!),
+            Owner = RingMessageCodec.ToWire(outcome.Owner!),
         };
     }
 
     public override async Task<LookupReply> Lookup(LookupRequest request, ServerCallContext context)
     {
-        var (host, outcome) = await GrpcOperations.ExecuteAsync(
+        var (host, outcome) = await GrpcKeyOperations.ExecuteAsync(
             hostReady,
             OperationKind.Find,
             request.Key,
@@ -123,8 +129,8 @@ internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBas
         var keyId = host.Options.IdSpace.HashKey(request.Key);
         return new LookupReply
         {
-            KeyId = RingCodec.ToWire(keyId),
-            Path = { outcome.Path.Select(RingCodec.ToWire) },
+            KeyId = RingMessageCodec.ToWire(keyId),
+            Path = { outcome.Path.Select(RingMessageCodec.ToWire) },
             Found = outcome.Kind == OutcomeKind.Success,
         };
     }
@@ -135,7 +141,7 @@ internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBas
         RingId? id = null;
         if (request.HasId)
         {
-            id = RingCodec.TryReadId(request.Id, out var parsedId)
+            id = RingMessageCodec.TryReadId(request.Id, out var parsedId)
                 ? parsedId
                 : throw new RpcException(
                     new Status(StatusCode.InvalidArgument, $"an id has {RingId.BitCount / 8} bytes")

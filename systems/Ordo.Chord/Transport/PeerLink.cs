@@ -43,7 +43,7 @@ internal sealed class PeerLink : IAsyncDisposable
         }
     );
 
-    private readonly CancellationTokenSource _stop = new();
+    private readonly CancellationTokenSource _stopSource = new();
     private readonly PeerChannel _channel;
     private readonly string _ringSettings;
     private readonly Action<PeerLink, Status> _onConnectionLost;
@@ -54,10 +54,10 @@ internal sealed class PeerLink : IAsyncDisposable
     /// <param name="onConnectionLost">
     /// Called at most once, by any thread, when the stream ends and was not to: with the reason.
     /// </param>
-    public PeerLink(HostAndPort address, string ringName, Action<PeerLink, Status> onConnectionLost)
+    public PeerLink(HostAndPort address, string ringSettings, Action<PeerLink, Status> onConnectionLost)
     {
         Address = address.ToString();
-        _ringSettings = ringName;
+        _ringSettings = ringSettings;
         _onConnectionLost = onConnectionLost;
         _channel = new PeerChannel(address, ConnectTimeout, KeepAliveInterval);
         _runTask = Task.Run(RunAsync);
@@ -66,7 +66,7 @@ internal sealed class PeerLink : IAsyncDisposable
     public string Address { get; }
 
     /// <summary>When it was last used, as a number that grows: for whoever has too many links.</summary>
-    public long LastUsed { get; set; }
+    public long LastUseSequenceNumber { get; set; }
 
     /// <summary>Sends a message; false when too many wait already.</summary>
     public bool Send(Envelope envelope)
@@ -87,19 +87,22 @@ internal sealed class PeerLink : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _sendQueue.Writer.TryComplete();
-        await _stop.CancelAsync();
+        await _stopSource.CancelAsync();
         await _runTask;
         _channel.Dispose();
-        _stop.Dispose();
+        _stopSource.Dispose();
     }
 
     private async Task RunAsync()
     {
-        var headers = new Metadata { { RingService.RingSettingsHeader, _ringSettings } };
-        using var call = new Ring.RingClient(_channel.Invoker).SendMessages(headers, cancellationToken: _stop.Token);
-        var writeTask = WriteAsync(call.RequestStream);
+        var headers = new Metadata { { RingPeerService.RingSettingsHeader, _ringSettings } };
+        using var call = new Ring.RingClient(_channel.Invoker).SendMessages(
+            headers,
+            cancellationToken: _stopSource.Token
+        );
+        var writeTask = WriteBatchesAsync(call.RequestStream);
         await ((Task)call.ResponseAsync).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!_stop.IsCancellationRequested)
+        if (!_stopSource.IsCancellationRequested)
         {
             _onConnectionLost(this, call.GetStatus());
         }
@@ -107,7 +110,7 @@ internal sealed class PeerLink : IAsyncDisposable
         await writeTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // It fails when the call has ended, which was told.
     }
 
-    private async Task WriteAsync(IClientStreamWriter<Batch> stream)
+    private async Task WriteBatchesAsync(IClientStreamWriter<Batch> stream)
     {
         var reader = _sendQueue.Reader;
         while (await reader.WaitToReadAsync())

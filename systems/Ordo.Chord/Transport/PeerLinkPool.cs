@@ -6,7 +6,7 @@ namespace Ordo.Chord.Transport;
 
 /// <summary>The links to all other addresses, each opened with the first message to it. The loop alone sends.</summary>
 /// <param name="onConnectionLost">Called by any thread with an address that cannot be reached.</param>
-internal sealed class PeerLinkPool(string ringName, Action<string> onConnectionLost, Action<string> warn)
+internal sealed class PeerLinkPool(string ringSettings, Action<string> onConnectionLost, Action<string> warn)
     : IAsyncDisposable
 {
     /// <summary>
@@ -40,7 +40,7 @@ internal sealed class PeerLinkPool(string ringName, Action<string> onConnectionL
         {
             onConnectionLost(envelope.To.Address);
         }
-        else if (!link.Send(RingCodec.Encode(envelope)))
+        else if (!link.Send(RingMessageCodec.Encode(envelope)))
         {
             OnLinkFailed(link, new Status(StatusCode.Unavailable, "it takes nothing any more"));
         }
@@ -75,10 +75,10 @@ internal sealed class PeerLinkPool(string ringName, Action<string> onConnectionL
                 }
 
                 EvictIfFullLocked();
-                _links.Add(address, link = new PeerLink(parsed, ringName, OnLinkFailed));
+                _links.Add(address, link = new PeerLink(parsed, ringSettings, OnLinkFailed));
             }
 
-            link.LastUsed = ++_useCounter;
+            link.LastUseSequenceNumber = ++_useCounter;
             return link;
         }
     }
@@ -87,7 +87,7 @@ internal sealed class PeerLinkPool(string ringName, Action<string> onConnectionL
     {
         if (_links.Count >= MaxLinks)
         {
-            var oldest = _links.Values.MinBy(link => link.LastUsed)!;
+            var oldest = _links.Values.MinBy(link => link.LastUseSequenceNumber)!;
             _links.Remove(oldest.Address);
             BeginCloseLocked(oldest.CloseAsync);
         }

@@ -16,7 +16,7 @@ internal static class SeedNodeResolver
     /// <exception cref="CommandException">Whoever is there can never be joined.</exception>
     public static async Task<NodeRef> ResolveAsync(
         HostAndPort address,
-        string ringName,
+        string ringSettings,
         Action<string> warn,
         CancellationToken cancellation
     )
@@ -30,14 +30,14 @@ internal static class SeedNodeResolver
             try
             {
                 var response = await client.GetRingInfoAsync(new GetRingInfoRequest(), cancellationToken: cancellation);
-                if (response.Ring.Length > 0 && response.Ring != ringName)
+                if (response.Ring.Length > 0 && response.Ring != ringSettings)
                 {
                     throw new CommandException(
-                        $"{address} is on another ring, {response.Ring} (bits/hash/replicas), and this node would be on one of {ringName}: give it the same --bits and --replicas."
+                        $"{address} is on another ring, {response.Ring} (bits/hash/replicas), and this node would be on one of {ringSettings}: give it the same --bits and --replicas."
                     );
                 }
 
-                if (response.LocalNodes.Count > 0 && RingCodec.ToNode(response.LocalNodes[0]) is { } node)
+                if (response.LocalNodes.Count > 0 && RingMessageCodec.ToNodeRef(response.LocalNodes[0]) is { } node)
                 {
                     return node;
                 }

@@ -56,7 +56,7 @@ internal sealed record NodeSummary(
 /// It owns the places after this fraction up to its own; the whole ring where this is its own fraction.
 /// </param>
 /// <param name="Kind">
-/// <see cref="OrdoKind"/>, or <see cref="ClassicKind"/> if it speaks only the teaching protocol; null if unresponsive.
+/// <see cref="OrdoKind"/>, or <see cref="LegacyKind"/> if it speaks only the teaching protocol; null if unresponsive.
 /// </param>
 internal sealed record NodeDetails(
     string Id,
@@ -75,7 +75,7 @@ internal sealed record NodeDetails(
     public const string OrdoKind = "ordo";
 
     /// <summary>The <see cref="Kind"/> of a foreign node.</summary>
-    public const string ClassicKind = "classic";
+    public const string LegacyKind = "classic";
 }
 
 /// <summary>Fingers of consecutive numbers that lead to the same node.</summary>

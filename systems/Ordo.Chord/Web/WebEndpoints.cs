@@ -23,10 +23,10 @@ internal static class WebEndpoints
     /// </summary>
     private const int MaxRequestLineBytes = (3 * MaxKeyBytes) + 256;
 
-    private const int IdDigits = 40;
+    private const int NodeIdHexDigits = 40;
 
     /// <summary>What stands before the names of the page's files in this program (<c>Web/Pages</c>).</summary>
-    private const string FilePrefix = "Web/";
+    private const string EmbeddedResourcePrefix = "Web/";
 
     /// <summary>
     /// Lets the longest key through: Kestrel refuses request lines above 8 KiB before any route sees them.
@@ -43,7 +43,12 @@ internal static class WebEndpoints
         TimeProvider timeProvider
     )
     {
-        foreach (var (path, handler) in EmbeddedWebFiles.CreateHandlers(typeof(WebEndpoints).Assembly, FilePrefix))
+        foreach (
+            var (path, handler) in EmbeddedWebFiles.CreateHandlers(
+                typeof(WebEndpoints).Assembly,
+                EmbeddedResourcePrefix
+            )
+        )
         {
             routes.MapGet(path == "/ring.html" ? "/" : path, handler);
         }
@@ -70,12 +75,12 @@ internal static class WebEndpoints
     private static async Task HandleGetNodeAsync(HttpContext context, IRingInspector inspector)
     {
         var id = (string)context.GetRouteValue("id")!;
-        if (id.Length != IdDigits || !id.All(char.IsAsciiHexDigit))
+        if (id.Length != NodeIdHexDigits || !id.All(char.IsAsciiHexDigit))
         {
             await WriteProblemAsync(
                 context,
                 StatusCodes.Status400BadRequest,
-                $"A node's id has {IdDigits} hexadecimal digits; /api/ring lists them."
+                $"A node's id has {NodeIdHexDigits} hexadecimal digits; /api/ring lists them."
             );
             return;
         }
@@ -123,19 +128,22 @@ internal static class WebEndpoints
         private static readonly TimeSpan CacheDuration = TimeSpan.FromMilliseconds(500);
 
         private readonly Lock _lock = new();
-        private Task<RingInfo>? _cached;
+        private Task<RingInfo>? _cachedRingTask;
         private long _cachedAt;
 
         public Task<RingInfo> GetAsync()
         {
             lock (_lock)
             {
-                if (_cached is null || (_cached.IsCompleted && timeProvider.GetElapsedTime(_cachedAt) >= CacheDuration))
+                if (
+                    _cachedRingTask is null
+                    || (_cachedRingTask.IsCompleted && timeProvider.GetElapsedTime(_cachedAt) >= CacheDuration)
+                )
                 {
-                    (_cached, _cachedAt) = (inspector.GetRingAsync(stopping), timeProvider.GetTimestamp());
+                    (_cachedRingTask, _cachedAt) = (inspector.GetRingAsync(stopping), timeProvider.GetTimestamp());
                 }
 
-                return _cached;
+                return _cachedRingTask;
             }
         }
     }

@@ -15,7 +15,7 @@ internal sealed class Effects<TMessage>
     public IReadOnlyList<byte[]> RecordsToPersist => _recordsToPersist;
 
     /// <summary>Whether <see cref="RecordsToPersist"/> replace all earlier records.</summary>
-    public bool ReplacesRecords { get; private set; }
+    public bool ReplacesEarlierRecords { get; private set; }
 
     public IReadOnlyList<(Address To, TMessage Message)> OutgoingMessages => _outgoingMessages;
 
@@ -27,7 +27,7 @@ internal sealed class Effects<TMessage>
     /// <summary>Replaces all earlier records, which keeps the journal of a node with little state small.</summary>
     public void PersistSnapshot(params IEnumerable<byte[]> records)
     {
-        ReplacesRecords = true;
+        ReplacesEarlierRecords = true;
         _recordsToPersist.Clear();
         _recordsToPersist.AddRange(records);
     }
@@ -39,7 +39,7 @@ internal sealed class Effects<TMessage>
 
     public void Clear()
     {
-        ReplacesRecords = false;
+        ReplacesEarlierRecords = false;
         _recordsToPersist.Clear();
         _outgoingMessages.Clear();
         _consoleLines.Clear();

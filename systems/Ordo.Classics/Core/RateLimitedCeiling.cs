@@ -14,7 +14,7 @@ namespace Ordo.Classics.Core;
 internal sealed class RateLimitedCeiling(long step, TimeSpan interval)
 {
     private long _ceiling;
-    private Instant _nextStepAt = Instant.DistantPast;
+    private Instant _nextRaiseAt = Instant.DistantPast;
 
     /// <summary>Raises the limit if that is needed and due, and returns whether a number is within it.</summary>
     /// <param name="number">The number that another server has sent.</param>
@@ -23,10 +23,10 @@ internal sealed class RateLimitedCeiling(long step, TimeSpan interval)
     public bool TryAllow(long number, long storedNumber, Instant now)
     {
         _ceiling = Math.Max(_ceiling, storedNumber);
-        if (number > _ceiling && now >= _nextStepAt)
+        if (number > _ceiling && now >= _nextRaiseAt)
         {
             _ceiling += step;
-            _nextStepAt = now + interval;
+            _nextRaiseAt = now + interval;
         }
 
         return number <= _ceiling;

@@ -24,12 +24,12 @@ internal sealed class ElectionTransport(
     /// <summary>The sender closes an unused connection well before the receiver's read timeout.</summary>
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly Dictionary<int, Channel<Message>> _queues = peers.ToDictionary(
+    private readonly Dictionary<int, Channel<Message>> _sendQueuesByPeer = peers.ToDictionary(
         peer => peer.Number,
         _ => Channel.CreateBounded<Message>(MaxQueuedMessages)
     );
 
-    public void Send(int peer, ElectionMessage message) => _queues[peer].Writer.TryWrite(message);
+    public void Send(int peer, ElectionMessage message) => _sendQueuesByPeer[peer].Writer.TryWrite(message);
 
     /// <summary>Sends queued messages in the background until the server stops.</summary>
     public void StartSending()
@@ -47,11 +47,11 @@ internal sealed class ElectionTransport(
         {
             while (
                 await PeerStream.ReadAsync(connection.Transport.Input, stop) is ElectionMessage message
-                && _queues.ContainsKey(message.Sender.Server)
+                && _sendQueuesByPeer.ContainsKey(message.SenderRank.ServerNumber)
             )
             {
                 KestrelHost.MarkConnectionActive(connection);
-                await loop.PostMessageAsync(Address.ForNode(message.Sender.Server), message, stop);
+                await loop.PostMessageAsync(Address.ForNode(message.SenderRank.ServerNumber), message, stop);
             }
         }
         catch (Exception error) when (PeerStream.IsConnectionError(error))
@@ -62,7 +62,7 @@ internal sealed class ElectionTransport(
 
     private async Task RunSendLoopAsync(FilesServerConfig peer)
     {
-        var queue = _queues[peer.Number].Reader;
+        var queue = _sendQueuesByPeer[peer.Number].Reader;
         while (await queue.WaitToReadAsync(stop))
         {
             try
@@ -76,7 +76,7 @@ internal sealed class ElectionTransport(
                     // These messages would be out of date when the peer returns.
                 }
 
-                await loop.OnDisconnectedAsync(Address.ForNode(peer.Number), stop);
+                await loop.PostDisconnectAsync(Address.ForNode(peer.Number), stop);
             }
         }
     }

@@ -53,14 +53,14 @@ internal static class FilesConfig
     private static FilesServerConfig? ParseLine(string line) =>
         line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)
             is [var number, var host, var server, var leader, var client]
-        && ParseNumber(number, MaxServerNumber) is >= 0 and var id
-        && ParseNumber(server, IPEndPoint.MaxPort) is > 0 and var electionPort
-        && ParseNumber(leader, IPEndPoint.MaxPort) is > 0 and var leaderPort
-        && ParseNumber(client, IPEndPoint.MaxPort) is > 0 and var clientPort
+        && ParseNumberOrMinusOne(number, MaxServerNumber) is >= 0 and var id
+        && ParseNumberOrMinusOne(server, IPEndPoint.MaxPort) is > 0 and var electionPort
+        && ParseNumberOrMinusOne(leader, IPEndPoint.MaxPort) is > 0 and var leaderPort
+        && ParseNumberOrMinusOne(client, IPEndPoint.MaxPort) is > 0 and var clientPort
             ? new FilesServerConfig(id, host, electionPort, leaderPort, clientPort)
             : null;
 
-    private static int ParseNumber(string text, int max) =>
+    private static int ParseNumberOrMinusOne(string text, int max) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number <= max
             ? number
             : -1;

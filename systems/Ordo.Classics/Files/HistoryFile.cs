@@ -13,7 +13,7 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
 {
     private const int MaxLineLengthInError = 100;
 
-    /// <summary>Empty servers accept such an epoch at once. See <see cref="NodeContext.EpochLimit"/>.</summary>
+    /// <summary>Empty servers accept such an epoch at once. See <see cref="NodeContext.EpochJumpLimiter"/>.</summary>
     private const long MaxEpochOrCounter = int.MaxValue;
 
     private StreamWriter? _writer;
@@ -118,7 +118,7 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
         var lines = transactions.Select(transaction => transaction.ToString());
         var newPath = $"{path}.new";
         File.WriteAllLines(newPath, lines);
-        if (File.Exists(path) && !IsPrefixOf(lines))
+        if (File.Exists(path) && !IsFilePrefixOf(lines))
         {
             var candidates = Enumerable.Range(1, int.MaxValue).Select(number => $"{path}.old{number}");
             var oldPath = candidates.First(candidate => !File.Exists(candidate));
@@ -132,7 +132,7 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
         File.Move(newPath, path, overwrite: true);
     }
 
-    private bool IsPrefixOf(IEnumerable<string> lines)
+    private bool IsFilePrefixOf(IEnumerable<string> lines)
     {
         var lineCount = File.ReadLines(path).Count();
         return File.ReadLines(path).SequenceEqual(lines.Take(lineCount));

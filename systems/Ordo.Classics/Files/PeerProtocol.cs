@@ -19,20 +19,20 @@ internal static class PeerProtocol
     {
         object[] elements = message switch
         {
-            ElectionRequest election => ["election", .. ToFields(election.Sender)],
-            HigherRankResponse response => ["higher_id", .. ToFields(response.Sender)],
-            LowerRankResponse response => ["lower_id", .. ToFields(response.Sender)],
+            ElectionRequest election => ["election", .. ToFields(election.SenderRank)],
+            HigherRankResponse response => ["higher_id", .. ToFields(response.SenderRank)],
+            LowerRankResponse response => ["lower_id", .. ToFields(response.SenderRank)],
             CoordinatorMessage winner =>
             [
                 "coordinator",
-                .. ToFields(winner.Sender),
-                winner.IsEstablished ? 1 : 0,
+                .. ToFields(winner.SenderRank),
+                winner.IsLeaderEstablished ? 1 : 0,
                 winner.LeaderToken,
             ],
             FollowerInfo info =>
             [
                 "follower_info",
-                .. ToFields(info.Sender),
+                .. ToFields(info.SenderRank),
                 info.SessionId,
                 info.AcceptedEpoch,
                 info.CommittedCount,
@@ -111,7 +111,7 @@ internal static class PeerProtocol
         };
 
     private static object[] ToFields(ElectionRank rank) =>
-        [rank.Server, rank.HistoryPosition.Epoch, rank.HistoryPosition.Counter];
+        [rank.ServerNumber, rank.HistoryPosition.Epoch, rank.HistoryPosition.Counter];
 
     private static object[] ToFields(Transaction transaction) =>
         [
@@ -131,7 +131,11 @@ internal static class PeerProtocol
             "election" => new ElectionRequest(rank),
             "higher_id" => new HigherRankResponse(rank),
             "lower_id" => new LowerRankResponse(rank),
-            _ => new CoordinatorMessage(rank, IsEstablished: fields[4] == "1", LeaderToken: Parse<long>(fields[5])),
+            _ => new CoordinatorMessage(
+                rank,
+                IsLeaderEstablished: fields[4] == "1",
+                LeaderToken: Parse<long>(fields[5])
+            ),
         };
         var remaining = message is CoordinatorMessage ? fields[6..] : fields[4..];
         return remaining switch

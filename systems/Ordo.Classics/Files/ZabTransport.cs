@@ -23,7 +23,7 @@ internal sealed class ZabTransport(
     /// <summary>A peer that falls this far behind is disconnected. It catches up in its next session.</summary>
     private const int MaxQueuedMessages = 64 * 1024;
 
-    private readonly Dictionary<int, FilesServerConfig> _peers = peers.ToDictionary(peer => peer.Number);
+    private readonly Dictionary<int, FilesServerConfig> _peerConfigs = peers.ToDictionary(peer => peer.Number);
     private readonly Dictionary<int, Connection> _connections = [];
     private readonly Lock _lock = new();
 
@@ -34,7 +34,7 @@ internal sealed class ZabTransport(
             if (message is FollowerInfo)
             {
                 var (outgoing, previous) = ReplaceConnection(peer, isIncoming: false);
-                _ = Task.Run(() => ConnectAsync(_peers[peer], outgoing, previous), CancellationToken.None);
+                _ = Task.Run(() => ConnectAsync(_peerConfigs[peer], outgoing, previous), CancellationToken.None);
             }
 
             if (_connections.TryGetValue(peer, out var connection) && !connection.SendQueue.Writer.TryWrite(message))
@@ -54,11 +54,11 @@ internal sealed class ZabTransport(
             if (
                 await PeerStream.ReadAsync(input, stop) is FollowerInfo info
                 && info.LeaderToken == token
-                && _peers.ContainsKey(info.Sender.Server)
+                && _peerConfigs.ContainsKey(info.SenderRank.ServerNumber)
             )
             {
                 KestrelHost.MarkConnectionActive(incoming);
-                var (connection, previous) = ReplaceConnection(info.Sender.Server, isIncoming: true);
+                var (connection, previous) = ReplaceConnection(info.SenderRank.ServerNumber, isIncoming: true);
                 await RunConnectionAsync(connection, previous, async cancellation =>
                 {
                     await loop.PostMessageAsync(connection.Peer, info, cancellation);
@@ -120,7 +120,7 @@ internal sealed class ZabTransport(
         {
             if (connection.ShouldReportDisconnect)
             {
-                var reportTask = loop.OnDisconnectedAsync(connection.Peer, stop).AsTask();
+                var reportTask = loop.PostDisconnectAsync(connection.Peer, stop).AsTask();
                 await reportTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // The server may be stopping.
             }
 

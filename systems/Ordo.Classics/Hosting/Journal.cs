@@ -15,17 +15,17 @@ internal sealed class Journal : IDisposable
     private const int MaxChunkBytes = 60 * 1024;
 
     /// <summary>Segments are small, because one process may host hundreds of nodes.</summary>
-    private static readonly WalOptions LogOptions = new()
+    private static readonly WalOptions WriteAheadLogOptions = new()
     {
         SegmentBytes = 256 * 1024,
         MaxPayloadBytes = MaxChunkBytes + 1,
-        ReserveBytes = 0,
+        DiskFullReserveBytes = 0,
     };
 
     private readonly StorageLock _directoryLock;
     private readonly WriteAheadLog _log;
-    private readonly ByteWriter _batch = new();
-    private readonly ByteWriter _chunk = new();
+    private readonly ByteWriter _batchWriter = new();
+    private readonly ByteWriter _chunkWriter = new();
 
     private Journal(StorageLock directoryLock, WriteAheadLog log) => (_directoryLock, _log) = (directoryLock, log);
 
@@ -35,7 +35,7 @@ internal sealed class Journal : IDisposable
         None = 0,
         First = 1,
         Last = 2,
-        ReplacesRecords = 4,
+        ReplacesEarlierRecords = 4,
     }
 
     /// <summary>Opens or creates the journal in a directory, and locks the directory.</summary>
@@ -68,7 +68,7 @@ internal sealed class Journal : IDisposable
             List<byte[]> recovered = [];
             ByteWriter? batch = null;
             var identity = new StorageIdentity(Guid.Empty, new MemberId(1));
-            var log = WriteAheadLog.Open(disk, identity, LogOptions, (_, _, chunk) =>
+            var log = WriteAheadLog.Open(disk, identity, WriteAheadLogOptions, (_, _, chunk) =>
                 ReplayChunk(chunk.Span, ref batch, recovered)
             );
             records = recovered;
@@ -87,14 +87,14 @@ internal sealed class Journal : IDisposable
     /// <exception cref="IOException">The disk is full or has failed. The node must stop.</exception>
     public void WriteBatch(IReadOnlyList<byte[]> records, bool replacesRecords)
     {
-        _batch.Clear();
+        _batchWriter.Clear();
         foreach (var record in records)
         {
-            _batch.WriteLengthPrefixedBytes(record);
+            _batchWriter.WriteLengthPrefixedBytes(record);
         }
 
-        var remaining = _batch.WrittenSpan;
-        var flags = ChunkFlags.First | (replacesRecords ? ChunkFlags.ReplacesRecords : ChunkFlags.None);
+        var remaining = _batchWriter.WrittenSpan;
+        var flags = ChunkFlags.First | (replacesRecords ? ChunkFlags.ReplacesEarlierRecords : ChunkFlags.None);
         var firstSegment = WriteChunk(ref remaining, flags).SegmentGeneration;
         while (!remaining.IsEmpty)
         {
@@ -133,7 +133,7 @@ internal sealed class Journal : IDisposable
             return;
         }
 
-        if (flags.HasFlag(ChunkFlags.ReplacesRecords))
+        if (flags.HasFlag(ChunkFlags.ReplacesEarlierRecords))
         {
             records.Clear();
         }
@@ -150,11 +150,11 @@ internal sealed class Journal : IDisposable
     private WalPosition WriteChunk(ref ReadOnlySpan<byte> remaining, ChunkFlags flags)
     {
         var length = Math.Min(remaining.Length, MaxChunkBytes);
-        WriteAheadLog.StartRecord(_chunk);
-        _chunk.WriteByte((byte)(length == remaining.Length ? flags | ChunkFlags.Last : flags));
-        _chunk.WriteBytes(remaining[..length]);
+        WriteAheadLog.StartRecord(_chunkWriter);
+        _chunkWriter.WriteByte((byte)(length == remaining.Length ? flags | ChunkFlags.Last : flags));
+        _chunkWriter.WriteBytes(remaining[..length]);
         remaining = remaining[length..];
-        var position = _log.Write(_chunk);
+        var position = _log.Write(_chunkWriter);
         _log.Flush();
         return position;
     }

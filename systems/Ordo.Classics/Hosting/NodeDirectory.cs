@@ -7,7 +7,7 @@ namespace Ordo.Classics.Hosting;
 internal static class NodeDirectory
 {
     /// <summary>Every Ordo member has this file. Each server of the earlier version ran a member.</summary>
-    private const string MemberFileName = "member";
+    private const string OrdoMemberFileName = "member";
 
     /// <summary>Opens the journal and restores a state from it. If that fails, the journal is closed again.</summary>
     /// <param name="directory">The node's own directory.</param>
@@ -25,7 +25,7 @@ internal static class NodeDirectory
         out TState state
     )
     {
-        if (File.Exists(Path.Combine(directory, MemberFileName)))
+        if (File.Exists(Path.Combine(directory, OrdoMemberFileName)))
         {
             throw new CommandException(
                 $"The data directory {directory} belongs to an Ordo member or to the earlier, topic-based version of "

@@ -36,7 +36,7 @@ internal sealed class NodeEventLoop<TMessage>(
 
     /// <summary>There is at most one entry per connection, and the listeners limit the connections.</summary>
     private readonly ConcurrentDictionary<Address, TaskCompletionSource<TMessage>> _pendingRequests = new();
-    private long _requestCount;
+    private long _lastClientRequestNumber;
     private Instant _timerDueAt = Instant.DistantFuture;
 
     private Instant Now => default(Instant) + Stopwatch.GetElapsedTime(_startedAt);
@@ -49,7 +49,7 @@ internal sealed class NodeEventLoop<TMessage>(
     /// <remarks>Cancellation only ends the wait. The request may still take effect.</remarks>
     public async Task<TMessage> SubmitRequestAsync(TMessage request, CancellationToken cancellation)
     {
-        var client = Address.ForClient(Interlocked.Increment(ref _requestCount));
+        var client = Address.ForClient(Interlocked.Increment(ref _lastClientRequestNumber));
         var response = new TaskCompletionSource<TMessage>(TaskCreationOptions.RunContinuationsAsynchronously);
         _pendingRequests[client] = response;
         try
@@ -64,7 +64,7 @@ internal sealed class NodeEventLoop<TMessage>(
     }
 
     /// <summary>Reports a connection that broke or could not be opened. It waits while the queue is full.</summary>
-    public ValueTask OnDisconnectedAsync(Address peer, CancellationToken cancellation) =>
+    public ValueTask PostDisconnectAsync(Address peer, CancellationToken cancellation) =>
         _inputs.Writer.WriteAsync(now => node.OnDisconnected(peer, now, _effects), cancellation);
 
     /// <summary>Runs the node until it is canceled.</summary>
@@ -93,11 +93,11 @@ internal sealed class NodeEventLoop<TMessage>(
 
     private void ApplyEffects()
     {
-        if (_effects.RecordsToPersist.Count > 0 || _effects.ReplacesRecords)
+        if (_effects.RecordsToPersist.Count > 0 || _effects.ReplacesEarlierRecords)
         {
             try
             {
-                journal.WriteBatch(_effects.RecordsToPersist, _effects.ReplacesRecords);
+                journal.WriteBatch(_effects.RecordsToPersist, _effects.ReplacesEarlierRecords);
             }
             catch (Exception error) when (error is IOException or WalFailedException)
             {

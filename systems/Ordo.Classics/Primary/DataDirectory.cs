@@ -12,7 +12,12 @@ internal sealed class DataDirectory(string path)
 
     /// <summary>Opens the journal of a server that is about to run.</summary>
     /// <exception cref="CommandException">The directory cannot be used, or has another configuration.</exception>
-    public Journal OpenServerJournal(int number, OrderingProtocol protocol, int serverCount, out ServerState? state)
+    public Journal OpenServerJournal(
+        int number,
+        OrderingProtocol protocol,
+        int serverCount,
+        out PersistedServerState? state
+    )
     {
         var journal = OpenJournal(number, out state);
         if (state is { IsNew: false } && (state.Protocol != protocol || state.ServerCount != serverCount))
@@ -38,7 +43,7 @@ internal sealed class DataDirectory(string path)
     public void SynchronizeServerStates(OrderingProtocol protocol, int serverCount)
     {
         Dictionary<int, Journal> journals = [];
-        Dictionary<int, ServerState> states = [];
+        Dictionary<int, PersistedServerState> states = [];
         try
         {
             foreach (var number in ListExistingServers().Union(Enumerable.Range(1, serverCount)))
@@ -61,9 +66,12 @@ internal sealed class DataDirectory(string path)
             );
 
             // Every server has the value before any server has the new configuration, so a crash in between is safe.
-            var lastId = states.Values.Max(state => state.LastId);
-            WriteStateToAllJournals(journals.Values, latest with { View = latest.View + 1, LastId = lastId });
-            WriteStateToAllJournals(journals.Values, new ServerState(protocol, serverCount, latest.View + 2, lastId));
+            var lastId = states.Values.Max(state => state.LastIssuedId);
+            WriteStateToAllJournals(journals.Values, latest with { View = latest.View + 1, LastIssuedId = lastId });
+            WriteStateToAllJournals(
+                journals.Values,
+                new PersistedServerState(protocol, serverCount, latest.View + 2, lastId)
+            );
         }
         finally
         {
@@ -74,7 +82,7 @@ internal sealed class DataDirectory(string path)
         }
     }
 
-    private static void WriteStateToAllJournals(IEnumerable<Journal> journals, ServerState state)
+    private static void WriteStateToAllJournals(IEnumerable<Journal> journals, PersistedServerState state)
     {
         foreach (var journal in journals)
         {
@@ -97,11 +105,11 @@ internal sealed class DataDirectory(string path)
     private IEnumerable<int> ListExistingServers() =>
         Enumerable.Range(1, PrimaryConfig.MaxServers).Where(number => Directory.Exists(GetServerPath(number)));
 
-    private Journal OpenJournal(int number, out ServerState? state) =>
+    private Journal OpenJournal(int number, out PersistedServerState? state) =>
         NodeDirectory.OpenJournal(
             GetServerPath(number),
             $"To start again from ID 1, delete {path} or choose another directory with --data.",
-            (_, records) => ServerState.Decode(records),
+            (_, records) => PersistedServerState.Decode(records),
             out state
         );
 

@@ -17,26 +17,26 @@ internal sealed record ServerOptions(
 /// <summary>Hosts one server. It connects the node to its journal, its two ports and the other servers.</summary>
 internal sealed class IdServer
 {
-    public const string GetIdMethod = "get_id";
+    public const string GetIdMethodName = "get_id";
 
     /// <summary>Request IDs count up from the incarnation, and must stay below the limit of the protocol.</summary>
     private const long MaxIncarnation = CounterJumpFilter.MaxCounterValue / 2;
 
     private readonly NodeSettings _settings;
     private readonly PrimaryConfig _config;
-    private readonly ServerLog _log;
+    private readonly ServerLogger _log;
     private readonly PeerProtocol _peerProtocol;
-    private readonly Dictionary<int, PeerLink> _links;
+    private readonly Dictionary<int, PeerLink> _peerLinks;
     private readonly NodeEventLoop<Message> _loop;
 
-    private IdServer(int number, ServerOptions options, Journal journal, ServerState? state, ServerLog log)
+    private IdServer(int number, ServerOptions options, Journal journal, PersistedServerState? state, ServerLogger log)
     {
         _config = options.Config;
         _log = log;
         var incarnation = Random.Shared.NextInt64(MaxIncarnation);
         _settings = new NodeSettings(number, _config.ServerCount, options.FailureTimeout, incarnation);
         _peerProtocol = new PeerProtocol(options.Protocol, _settings);
-        _links = _settings.Peers.ToDictionary(
+        _peerLinks = _settings.Peers.ToDictionary(
             peer => peer,
             peer => new PeerLink(peer, _config.GetPeerUri(peer), _peerProtocol, _settings, log)
         );
@@ -50,7 +50,7 @@ internal sealed class IdServer
 
     /// <summary>Runs a server until it is canceled.</summary>
     /// <exception cref="CommandException">A port or the data directory cannot be used.</exception>
-    public static async Task RunAsync(int number, ServerOptions options, ServerLog log, CancellationToken stop)
+    public static async Task RunAsync(int number, ServerOptions options, ServerLogger log, CancellationToken stop)
     {
         try
         {
@@ -81,10 +81,10 @@ internal sealed class IdServer
             XmlRpc.MaxBodyBytes
         );
         await using var clientPort = await XmlRpcServer.ListenAsync(clientAddress, OnClientCallAsync, stop);
-        _log.Info($"SERVER {number} CAN HANDLE CLIENT REQUESTS ON {_config.Address}:{clientAddress.Port}");
+        _log.Info($"SERVER {number} CAN HANDLE CLIENT REQUESTS ON {_config.Host}:{clientAddress.Port}");
 
         List<Func<CancellationToken, Task>> loops = [_loop.RunAsync];
-        foreach (var link in _links.Values)
+        foreach (var link in _peerLinks.Values)
         {
             loops.Add(cancellation => link.RunAsync(_loop, cancellation));
         }
@@ -94,7 +94,7 @@ internal sealed class IdServer
 
     private async Task<object?> OnClientCallAsync(XmlRpcCall call, CancellationToken cancellation)
     {
-        if (call.Method != GetIdMethod)
+        if (call.Method != GetIdMethodName)
         {
             throw XmlRpcFaultException.NotSupported(call.Method);
         }
@@ -110,7 +110,7 @@ internal sealed class IdServer
         var (messages, result) = _peerProtocol.Decode(call);
         foreach (var (sender, message) in messages)
         {
-            if (message is LegacyUpdateId && _links.GetValueOrDefault(sender) is not { IsLegacy: true })
+            if (message is LegacyUpdateIdMessage && _peerLinks.GetValueOrDefault(sender) is not { IsLegacy: true })
             {
                 throw new XmlRpcFaultException(
                     $"Server {_settings.ServerNumber} accepts update_id only when it knows that "
@@ -124,5 +124,5 @@ internal sealed class IdServer
         return result;
     }
 
-    private void Send(Address to, Message message) => _links[(int)to.Number].Send(message);
+    private void Send(Address to, Message message) => _peerLinks[(int)to.Number].Send(message);
 }

@@ -10,7 +10,7 @@ namespace Ordo.Classics.Primary;
 /// The link repeats nothing. It reports a failed call to the node, whose protocol recovers from lost messages. For a
 /// legacy server, it translates updates to the published <c>update_id</c>.
 /// </remarks>
-internal sealed class PeerLink(int peer, Uri address, PeerProtocol protocol, NodeSettings settings, ServerLog log)
+internal sealed class PeerLink(int peer, Uri address, PeerProtocol protocol, NodeSettings settings, ServerLogger log)
 {
     private const int MaxQueuedMessages = 16_384;
     private const int MaxMessagesPerCall = 64;
@@ -21,7 +21,7 @@ internal sealed class PeerLink(int peer, Uri address, PeerProtocol protocol, Nod
     private readonly Channel<Message> _sendQueue = Channel.CreateBounded<Message>(MaxQueuedMessages);
     private PeerKind _peerKind;
     private long _lastLegacyUpdateId;
-    private string? _lastRejection;
+    private string? _lastRejectionMessage;
 
     private enum PeerKind
     {
@@ -51,9 +51,9 @@ internal sealed class PeerLink(int peer, Uri address, PeerProtocol protocol, Nod
             }
             catch (Exception error) when (error is IOException or XmlRpcFaultException)
             {
-                if (error is XmlRpcFaultException && error.Message != _lastRejection)
+                if (error is XmlRpcFaultException && error.Message != _lastRejectionMessage)
                 {
-                    _lastRejection = error.Message;
+                    _lastRejectionMessage = error.Message;
                     log.Error($"Server {peer} rejected a call of server {settings.ServerNumber}: {error.Message}");
                 }
 
@@ -61,7 +61,7 @@ internal sealed class PeerLink(int peer, Uri address, PeerProtocol protocol, Nod
                 _peerKind = _peerKind == PeerKind.Legacy ? PeerKind.Legacy : PeerKind.Unknown;
                 _lastLegacyUpdateId = 0;
                 DequeueBatch(MaxQueuedMessages);
-                await loop.OnDisconnectedAsync(Address.ForNode(peer), stop);
+                await loop.PostDisconnectAsync(Address.ForNode(peer), stop);
             }
         }
     }
@@ -84,14 +84,14 @@ internal sealed class PeerLink(int peer, Uri address, PeerProtocol protocol, Nod
         CancellationToken stop
     )
     {
-        if (batch is [LegacyInsertIntoQueue, ..])
+        if (batch is [LegacyInsertIntoQueueMessage, ..])
         {
             await client.CallAsync(protocol.CreateLegacyInsertIntoQueueCall(), LegacyPrimaryTimeout, stop);
             return;
         }
 
         // Heartbeats are also sent to a legacy server. Its faults show that it is still a running legacy server.
-        if (!IsLegacy || batch is not [UpdateId { RequestIds.Count: > 0 }])
+        if (!IsLegacy || batch is not [UpdateIdMessage { RequestIds.Count: > 0 }])
         {
             _peerKind = await CallOrdoServerAsync(client, batch, stop);
         }
@@ -99,7 +99,7 @@ internal sealed class PeerLink(int peer, Uri address, PeerProtocol protocol, Nod
         if (IsLegacy)
         {
             await loop.PostMessageAsync(Address.ForNode(peer), new LegacyServerDetected(), stop);
-            if (batch is [UpdateId update] && (update.IsCommitted || update.Requester != peer))
+            if (batch is [UpdateIdMessage update] && (update.IsCommitted || update.RequestingServer != peer))
             {
                 await UpdateLegacyServerAsync(client, update, stop);
                 await loop.PostMessageAsync(
@@ -115,7 +115,7 @@ internal sealed class PeerLink(int peer, Uri address, PeerProtocol protocol, Nod
     {
         try
         {
-            batch.RemoveAll(message => message is LegacyInsertIntoQueue);
+            batch.RemoveAll(message => message is LegacyInsertIntoQueueMessage);
             await client.CallAsync(protocol.Encode(batch), settings.FailureTimeout, stop);
             return PeerKind.Ordo;
         }
@@ -126,12 +126,16 @@ internal sealed class PeerLink(int peer, Uri address, PeerProtocol protocol, Nod
     }
 
     /// <summary>Calls <c>update_id</c> once for each new ID. A heartbeat needs it only after missed updates.</summary>
-    private async Task UpdateLegacyServerAsync(XmlRpcClient client, UpdateId update, CancellationToken stop)
+    private async Task UpdateLegacyServerAsync(XmlRpcClient client, UpdateIdMessage update, CancellationToken stop)
     {
-        for (var id = Math.Max(Math.Min(update.FirstId, update.Id), _lastLegacyUpdateId + 1); id <= update.Id; id++)
+        for (
+            var id = Math.Max(Math.Min(update.FirstIssuedId, update.Id), _lastLegacyUpdateId + 1);
+            id <= update.Id;
+            id++
+        )
         {
             await client.CallAsync(
-                PeerProtocol.CreateLegacyUpdateIdCall(id, update.Requester),
+                PeerProtocol.CreateLegacyUpdateIdCall(id, update.RequestingServer),
                 settings.FailureTimeout,
                 stop
             );

@@ -13,15 +13,15 @@ internal sealed class PeerProtocol(OrderingProtocol protocol, NodeSettings setti
     /// <summary>An Ordo server rejects a call with this fault code. Any other code reveals a legacy server.</summary>
     public const int RejectedFaultCode = 409;
 
-    private const string UpdateIdMethod = "update_id";
-    private const string InsertIntoQueueMethod = "insert_into_queue";
-    private const string MulticallMethod = "system.multicall";
+    private const string UpdateIdMethodName = "update_id";
+    private const string InsertIntoQueueMethodName = "insert_into_queue";
+    private const string MulticallMethodName = "system.multicall";
     private const string MethodPrefix = "ordo.";
 
     public static XmlRpcCall CreateLegacyUpdateIdCall(long id, int requester) =>
-        new(UpdateIdMethod, [$"{id}", $"{requester}"]);
+        new(UpdateIdMethodName, [$"{id}", $"{requester}"]);
 
-    public XmlRpcCall CreateLegacyInsertIntoQueueCall() => new(InsertIntoQueueMethod, [settings.ServerNumber]);
+    public XmlRpcCall CreateLegacyInsertIntoQueueCall() => new(InsertIntoQueueMethodName, [settings.ServerNumber]);
 
     /// <summary>Encodes one message as its own call, and several as a <c>system.multicall</c>.</summary>
     public XmlRpcCall Encode(IReadOnlyList<Message> messages)
@@ -38,29 +38,29 @@ internal sealed class PeerProtocol(OrderingProtocol protocol, NodeSettings setti
                 ["methodName"] = call.Method,
                 ["params"] = call.Parameters,
             });
-        return new XmlRpcCall(MulticallMethod, [calls]);
+        return new XmlRpcCall(MulticallMethodName, [calls]);
     }
 
     /// <summary>Returns the messages of a call in order, and the result with which the call is answered.</summary>
     /// <exception cref="XmlRpcFaultException">The method is unknown, or a parameter is invalid.</exception>
     public (IReadOnlyList<(int Sender, Message Message)> Messages, object? Result) Decode(XmlRpcCall call)
     {
-        if (call is not { Method: MulticallMethod, Parameters: [List<object?> entries] })
+        if (call is not { Method: MulticallMethodName, Parameters: [List<object?> entries] })
         {
             return ([DecodeSingleCall(call)], null);
         }
 
-        var messages = entries.Select(entry => DecodeOrdoCall(ToCall(entry))).ToList();
+        var messages = entries.Select(entry => DecodeOrdoCall(ParseMulticallEntry(entry))).ToList();
         return (messages, messages.Select(_ => new object?[] { null }));
     }
 
     private XmlRpcCall Encode(Message message) =>
         message switch
         {
-            InsertIntoQueue m => CreateCall("insert_into_queue", m.View, m.RequestId),
-            UpdateId m => CreateCall(
+            InsertIntoQueueMessage m => CreateCall("insert_into_queue", m.View, m.RequestId),
+            UpdateIdMessage m => CreateCall(
                 "update_id",
-                [m.View, m.Id, m.Requester, EncodeBool(m.IsCommitted), .. m.RequestIds]
+                [m.View, m.Id, m.RequestingServer, EncodeBool(m.IsCommitted), .. m.RequestIds]
             ),
             UpdateAck m => CreateCall("update_ack", m.View, m.Id, m.LastId),
             Prepare m => CreateCall("prepare", m.View),
@@ -69,7 +69,7 @@ internal sealed class PeerProtocol(OrderingProtocol protocol, NodeSettings setti
             StatusResponse m => CreateCall(
                 "status",
                 m.Incarnation,
-                EncodeBool(m.HasState),
+                EncodeBool(m.HasStoredState),
                 EncodeBool(m.HasPrimary),
                 m.View,
                 m.LastId
@@ -85,7 +85,7 @@ internal sealed class PeerProtocol(OrderingProtocol protocol, NodeSettings setti
             ),
             MulticastRequestAck m => CreateCall(
                 "multicast_ack",
-                [m.Epoch.Number, m.Epoch.BaseId, m.SequenceNumber, m.Clock, m.LogicalTime, m.Requester]
+                [m.Epoch.Number, m.Epoch.BaseId, m.SequenceNumber, m.Clock, m.LogicalTime, m.RequestingServer]
             ),
             _ => throw new ArgumentException($"{message} is not a message between Ordo servers.", nameof(message)),
         };
@@ -96,11 +96,13 @@ internal sealed class PeerProtocol(OrderingProtocol protocol, NodeSettings setti
     private (int Sender, Message Message) DecodeSingleCall(XmlRpcCall call) =>
         call.Method switch
         {
-            UpdateIdMethod when protocol == OrderingProtocol.Primary => ParseParameters(call) is [var id, var requester]
-                ? (PrimaryBackupNode.InitialPrimary, new LegacyUpdateId(id, ToServerNumber(requester)))
+            UpdateIdMethodName when protocol == OrderingProtocol.Primary => ParseParameters(call)
+                is [var id, var requester]
+                ? (PrimaryBackupNode.InitialPrimary, new LegacyUpdateIdMessage(id, ToServerNumber(requester)))
                 : throw CreateRejection("update_id takes the new ID and the requesting server."),
-            InsertIntoQueueMethod when protocol == OrderingProtocol.Primary => ParseParameters(call) is [var requester]
-                ? (ToPeerNumber(requester), new LegacyInsertIntoQueue())
+            InsertIntoQueueMethodName when protocol == OrderingProtocol.Primary => ParseParameters(call)
+                is [var requester]
+                ? (ToPeerNumber(requester), new LegacyInsertIntoQueueMessage())
                 : throw CreateRejection("insert_into_queue takes the requesting server."),
             _ when call.Method.StartsWith(MethodPrefix, StringComparison.Ordinal) => DecodeOrdoCall(call),
             _ => throw XmlRpcFaultException.NotSupported(call.Method),
@@ -132,9 +134,9 @@ internal sealed class PeerProtocol(OrderingProtocol protocol, NodeSettings setti
     private Message DecodeFields(string name, long[] fields) =>
         (name, fields) switch
         {
-            ("insert_into_queue", [var view, var request]) => new InsertIntoQueue(view, request),
+            ("insert_into_queue", [var view, var request]) => new InsertIntoQueueMessage(view, request),
             ("update_id", [> 0 and var view, var id, var requester, var committed, .. var requests])
-                when requests.Length <= RequestQueue.MaxBatchSize => new UpdateId(
+                when requests.Length <= RequestQueue.MaxBatchSize => new UpdateIdMessage(
                 view,
                 id,
                 ToServerNumber(requester),
@@ -190,14 +192,14 @@ internal sealed class PeerProtocol(OrderingProtocol protocol, NodeSettings setti
                 $"Every parameter must be an integer from 0 to {CounterJumpFilter.MaxCounterValue}."
             );
 
-    private static XmlRpcCall ToCall(object? entry) =>
+    private static XmlRpcCall ParseMulticallEntry(object? entry) =>
         entry is Dictionary<string, object?> members
         && members.GetValueOrDefault("methodName") is string method
         && method.StartsWith(MethodPrefix, StringComparison.Ordinal)
         && members.GetValueOrDefault("params") is List<object?> parameters
             ? new XmlRpcCall(method, parameters)
             : throw CreateRejection(
-                $"Each entry of {MulticallMethod} needs params and a methodName that starts with '{MethodPrefix}'."
+                $"Each entry of {MulticallMethodName} needs params and a methodName that starts with '{MethodPrefix}'."
             );
 
     private static XmlRpcFaultException CreateRejection(string reason) => new(reason, RejectedFaultCode);

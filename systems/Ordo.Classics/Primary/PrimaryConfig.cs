@@ -17,20 +17,20 @@ internal sealed record PrimaryConfig
         """{"MASTER_ADDRESS": "127.0.0.1", "MASTER_PORT": 3896, "NO_OF_SERVERS": 3, "PORT_START_RANGE": 5485}""";
 
     /// <summary>The original's default is 0.0.0.0. The ports have no authentication, so ours is loopback.</summary>
-    public string Address { get; init; } = "127.0.0.1";
+    public string Host { get; init; } = "127.0.0.1";
 
     public int ControllerPort { get; init; } = 3896;
 
     public int ServerCount { get; init; } = 3;
 
-    public int FirstServerPort { get; init; } = 5485;
+    public int FirstPeerPort { get; init; } = 5485;
 
     public IEnumerable<int> ServerNumbers => Enumerable.Range(1, ServerCount);
 
     /// <summary>The address on which all ports listen.</summary>
-    public IPAddress ListenAddress => Address == "localhost" ? IPAddress.Loopback : IPAddress.Parse(Address);
+    public IPAddress ListenAddress => Host == "localhost" ? IPAddress.Loopback : IPAddress.Parse(Host);
 
-    public int GetPeerPort(int server) => FirstServerPort + server - 1;
+    public int GetPeerPort(int server) => FirstPeerPort + server - 1;
 
     public int GetClientPort(int server) => GetPeerPort(server) + ClientPortOffset;
 
@@ -82,7 +82,7 @@ internal sealed record PrimaryConfig
             switch (property.Name)
             {
                 case "MASTER_ADDRESS":
-                    config = config with { Address = ReadString(property) };
+                    config = config with { Host = ReadString(property) };
                     break;
                 case "MASTER_PORT":
                     config = config with { ControllerPort = ReadInteger(property) };
@@ -91,7 +91,7 @@ internal sealed record PrimaryConfig
                     config = config with { ServerCount = ReadInteger(property) };
                     break;
                 case "PORT_START_RANGE":
-                    config = config with { FirstServerPort = ReadInteger(property) };
+                    config = config with { FirstPeerPort = ReadInteger(property) };
                     break;
                 default:
                     warn(
@@ -120,9 +120,9 @@ internal sealed record PrimaryConfig
 
     private string? Validate()
     {
-        if (Address != "localhost" && !IPAddress.TryParse(Address, out _))
+        if (Host != "localhost" && !IPAddress.TryParse(Host, out _))
         {
-            return $"MASTER_ADDRESS is '{Address}'. Use an IP address or localhost.";
+            return $"MASTER_ADDRESS is '{Host}'. Use an IP address or localhost.";
         }
 
         if (ServerCount is < 1 or > MaxServers)
@@ -131,9 +131,9 @@ internal sealed record PrimaryConfig
         }
 
         var maxStartPort = IPEndPoint.MaxPort - ClientPortOffset - ServerCount + 1;
-        if (FirstServerPort < 1 || FirstServerPort > maxStartPort)
+        if (FirstPeerPort < 1 || FirstPeerPort > maxStartPort)
         {
-            return $"PORT_START_RANGE is {FirstServerPort}. Use 1 to {maxStartPort}.";
+            return $"PORT_START_RANGE is {FirstPeerPort}. Use 1 to {maxStartPort}.";
         }
 
         var serverPorts = ServerNumbers.Select(GetPeerPort).Concat(ServerNumbers.Select(GetClientPort));

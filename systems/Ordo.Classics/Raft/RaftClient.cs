@@ -16,7 +16,7 @@ internal sealed class RaftClient(TextReader input, TextWriter output) : IDisposa
     /// <summary>A server may take five seconds for a value, and another one before it as much to pass it on.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(12);
 
-    private HostAndPort? _server;
+    private HostAndPort? _serverAddress;
     private GrpcChannel? _channel;
 
     /// <summary>Runs until <c>quit</c>, the end of the input, or the token.</summary>
@@ -80,7 +80,7 @@ internal sealed class RaftClient(TextReader input, TextWriter output) : IDisposa
         {
             return failure.Status is { DebugException: null, Detail: { Length: > 0 } detail }
                 ? detail
-                : $"The server {_server} is unavailable";
+                : $"The server {_serverAddress} is unavailable";
         }
     }
 
@@ -123,7 +123,7 @@ internal sealed class RaftClient(TextReader input, TextWriter output) : IDisposa
         }
 
         _channel?.Dispose();
-        (_server, _channel) = (server, GrpcChannelFactory.Create(server.ToUri()));
+        (_serverAddress, _channel) = (server, GrpcChannelFactory.Create(server.ToUri()));
         return null;
     }
 }

@@ -37,7 +37,9 @@ internal sealed class RaftGrpcService(RaftLabServer server) : RaftService.RaftSe
 internal sealed class ClientGrpcService(RaftLabServer server) : ClientService.ClientServiceBase
 {
     public override Task<ConnectResponse> Connect(EmptyMessage request, ServerCallContext context) =>
-        Task.FromResult(server.RunStep((node, _) => new ConnectResponse { Term = node.Term, Id = server.Self.Id }));
+        Task.FromResult(
+            server.RunStep((node, _) => new ConnectResponse { Term = node.Term, Id = server.SelfConfig.Id })
+        );
 
     public override Task<GetLeaderResponse> GetLeader(EmptyMessage request, ServerCallContext context) =>
         Task.FromResult(RaftGrpcService.ToResponse(server.GetLeader()));

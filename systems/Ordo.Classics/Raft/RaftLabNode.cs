@@ -34,7 +34,7 @@ internal sealed class RaftLabNode
     private readonly Dictionary<LogIndex, (Term Term, TaskCompletionSource<bool> Completion)> _pendingWrites = [];
     private List<PeerCall> _outgoingCalls = [];
     private MemberId _votedFor;
-    private bool _hasWarnedOfConflict;
+    private bool _hasWarnedOfLogConflict;
 
     // In the paper, a candidate whose timer expires starts the next election at once. In the lab, it first becomes a
     // follower for one more timeout. RaftMachine stays a candidate meanwhile, but gets neither ticks nor late votes.
@@ -73,7 +73,7 @@ internal sealed class RaftLabNode
     /// <summary>
     /// The leader, or while one is elected whom this server voted for; null when that is nobody else.
     /// </summary>
-    public RaftServerConfig? ReportedLeader =>
+    public RaftServerConfig? LeaderOrVotedForServer =>
         !Leader.IsNone ? _config[Leader]
         : !_votedFor.IsNone && _votedFor != _self ? _config[_votedFor]
         : null;
@@ -172,7 +172,7 @@ internal sealed class RaftLabNode
                 return Receive(leader, append, now) is AppendAccepted;
             }
 
-            WarnOfConflict(request.LeaderId);
+            WarnOfLogConflict(request.LeaderId);
         }
 
         // The entries are rejected, but the request still counts as a heartbeat. Otherwise this server would time out
@@ -200,11 +200,11 @@ internal sealed class RaftLabNode
         bool Conflicts(LogIndex index, Term term) => index <= _raft.CommitIndex && _raft.TermAt(index) != term;
     }
 
-    private void WarnOfConflict(int leaderId)
+    private void WarnOfLogConflict(int leaderId)
     {
-        if (!_hasWarnedOfConflict)
+        if (!_hasWarnedOfLogConflict)
         {
-            _hasWarnedOfConflict = true;
+            _hasWarnedOfLogConflict = true;
             _warn(
                 $"The log of leader {leaderId} conflicts with entries that are committed here, so this server rejects "
                     + "it and keeps its own values. Restart this server to discard them."
@@ -241,7 +241,7 @@ internal sealed class RaftLabNode
         do
         {
             var effects = _raft.CollectEffects(diskIdle: true);
-            foreach (var (to, message) in effects.Messages)
+            foreach (var (to, message) in effects.MessagesToSend)
             {
                 if (message is VoteReply or AppendAccepted or AppendRejected)
                 {

@@ -27,11 +27,11 @@ internal sealed class RaftLabServer : IAsyncDisposable
     private const float MaxSuspendSeconds = 24 * 60 * 60;
 
     private readonly RaftConfig _config;
-    private readonly MemberId _self;
+    private readonly MemberId _selfId;
     private readonly Action<string> _print;
     private readonly KestrelHost _host = new();
-    private readonly List<GrpcChannel> _channels;
-    private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly List<GrpcChannel> _peerChannels;
+    private readonly TaskCompletionSource _stoppedSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _lock = new();
     private readonly Timer _timer;
     private readonly long _startTimestamp = Stopwatch.GetTimestamp();
@@ -43,9 +43,12 @@ internal sealed class RaftLabServer : IAsyncDisposable
 
     public RaftLabServer(RaftConfig config, MemberId self, Action<string> print)
     {
-        (_config, _self, _print) = (config, self, print);
+        (_config, _selfId, _print) = (config, self, print);
         _timer = new Timer(_ => OnTimer());
-        _channels = [.. config.MemberIds.Select(member => GrpcChannelFactory.Create(config[member].Address.ToUri()))];
+        _peerChannels =
+        [
+            .. config.MemberIds.Select(member => GrpcChannelFactory.Create(config[member].Address.ToUri())),
+        ];
         var address = config[self].Address;
         _host.ListenGrpc(KestrelHost.ResolveEndPoint(address), $"{address}");
         _host.AddGrpcService(new RaftGrpcService(this), MaxMessageBytes);
@@ -53,7 +56,7 @@ internal sealed class RaftLabServer : IAsyncDisposable
         _host.AddGrpcService(new SnakeCaseClientGrpcService(this), MaxMessageBytes);
     }
 
-    public RaftServerConfig Self => _config[_self];
+    public RaftServerConfig SelfConfig => _config[_selfId];
 
     private TimeSpan Elapsed => Stopwatch.GetElapsedTime(_startTimestamp);
 
@@ -71,18 +74,18 @@ internal sealed class RaftLabServer : IAsyncDisposable
         // machine.
         await CallPeerAsync(
             RaftMessageMapper.ToPeerCall(
-                _self,
+                _selfId,
                 new VoteRequest(default, default, default, IsLeadershipTransfer: false),
-                Self.Id,
+                SelfConfig.Id,
                 _ => default
             )!
         );
         lock (_lock)
         {
-            _print($"The server starts at {Self.Address}");
+            _print($"The server starts at {SelfConfig.Address}");
             _node = new RaftLabNode(
                 _config,
-                _self,
+                _selfId,
                 _print,
                 StandardError.WriteLine,
                 (ulong)Random.Shared.NextInt64(),
@@ -91,8 +94,8 @@ internal sealed class RaftLabServer : IAsyncDisposable
             SetTimer();
         }
 
-        using var stopping = stop.Register(() => _stopped.TrySetResult());
-        await _stopped.Task;
+        using var stopping = stop.Register(() => _stoppedSignal.TrySetResult());
+        await _stoppedSignal.Task;
     }
 
     /// <summary>Has a turn of the machine, and makes the calls that come of it.</summary>
@@ -118,7 +121,7 @@ internal sealed class RaftLabServer : IAsyncDisposable
             catch (RaftInvariantException failure)
             {
                 _node = null;
-                _stopped.TrySetException(
+                _stoppedSignal.TrySetException(
                     new CommandException($"A Raft invariant is broken: {failure.Message} Restart all servers.")
                 );
                 throw new RpcException(new Status(StatusCode.Unavailable, "The server ends."));
@@ -142,8 +145,8 @@ internal sealed class RaftLabServer : IAsyncDisposable
             (node, _) =>
             {
                 _print("Command from client: getleader");
-                _print($"{node.ReportedLeader?.ToString() ?? "None"}");
-                return node.ReportedLeader;
+                _print($"{node.LeaderOrVotedForServer?.ToString() ?? "None"}");
+                return node.LeaderOrVotedForServer;
             }
         );
 
@@ -190,7 +193,7 @@ internal sealed class RaftLabServer : IAsyncDisposable
         var (leader, commitTask) = RunStep((node, _) => (node.Leader, node.SetValueAsync(request.Key, request.Value)));
         try
         {
-            return leader.IsNone || leader == _self
+            return leader.IsNone || leader == _selfId
                 ? new SetValResponse { Success = await commitTask.WaitAsync(WriteTimeout) }
                 : await ForwardToLeaderAsync(leader, request);
         }
@@ -218,15 +221,15 @@ internal sealed class RaftLabServer : IAsyncDisposable
 
         await _timer.DisposeAsync();
         await _host.DisposeAsync();
-        _channels.ForEach(channel => channel.Dispose());
+        _peerChannels.ForEach(channel => channel.Dispose());
     }
 
-    private RaftService.RaftServiceClient CreatePeerClient(MemberId server) => new(_channels[server.Value - 1]);
+    private RaftService.RaftServiceClient CreatePeerClient(MemberId server) => new(_peerChannels[server.Value - 1]);
 
     /// <summary>Forwards a write on <c>ClientService</c>, because a legacy leader accepts it only there.</summary>
     private async Task<SetValResponse> ForwardToLeaderAsync(MemberId leader, SetValRequest request)
     {
-        var client = new ClientService.ClientServiceClient(_channels[leader.Value - 1]);
+        var client = new ClientService.ClientServiceClient(_peerChannels[leader.Value - 1]);
         return await client.SetValAsync(request, deadline: DateTime.UtcNow + WriteTimeout);
     }
 

@@ -72,12 +72,12 @@ internal sealed class DataDirectory
 
             if (continueAfter is { } lastId)
             {
-                saved = AdvanceCounterTo(lastId, saved, ports);
+                saved = AdvanceLastIssuedIdTo(lastId, saved, ports);
             }
 
             if (!hasExternalServers)
             {
-                saved = AdvanceCounterFromLocalServers(saved, isCounterUnknown);
+                saved = AdvanceLastIssuedIdFromLocalServers(saved, isCounterUnknown);
             }
 
             // Even a counter of 0 is stored before any server runs. Anyone can make a server deliver ID 1, and the next
@@ -101,7 +101,7 @@ internal sealed class DataDirectory
             out node
         );
 
-    private static SequencerStateRecord AdvanceCounterTo(
+    private static SequencerStateRecord AdvanceLastIssuedIdTo(
         long lastId,
         SequencerStateRecord saved,
         IEnumerable<int> ports
@@ -131,7 +131,7 @@ internal sealed class DataDirectory
     }
 
     /// <summary>Raises the counter to the last ID of any server in this directory, whether configured or not.</summary>
-    private SequencerStateRecord AdvanceCounterFromLocalServers(SequencerStateRecord saved, bool isCounterUnknown)
+    private SequencerStateRecord AdvanceLastIssuedIdFromLocalServers(SequencerStateRecord saved, bool isCounterUnknown)
     {
         foreach (
             var directory in Directory.GetDirectories(_path, ServerDirectoryPrefix + "*").Order(StringComparer.Ordinal)

@@ -19,13 +19,16 @@ internal sealed class SequencerHost
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
 
     private readonly NodeEventLoop<SequencerMessage> _loop;
-    private readonly Dictionary<long, ServerSender> _senders;
+    private readonly Dictionary<long, ServerIdSender> _senders;
     private readonly Action<string> _print;
 
     public SequencerHost(SequencerNode node, Journal journal, IEnumerable<IPEndPoint> servers, Action<string> print)
     {
         _loop = new NodeEventLoop<SequencerMessage>(node, journal, SendToServer, print);
-        _senders = servers.ToDictionary(server => (long)server.Port, server => new ServerSender(server, _loop, print));
+        _senders = servers.ToDictionary(
+            server => (long)server.Port,
+            server => new ServerIdSender(server, _loop, print)
+        );
         _print = print;
     }
 
@@ -36,7 +39,7 @@ internal sealed class SequencerHost
         // A server in this process needs three descriptors for its port and its journal. They come from the half
         // of the outgoing budget that the windows leave.
         FileDescriptorLimit.EnsureSufficient(connectionCount: 6 * serverCount, serverCount);
-        return Math.Min(ServerProgress.MaxInFlight, ConnectionTable.Shared.Capacity / 2 / serverCount);
+        return Math.Min(ServerProgress.MaxInFlightIds, ConnectionTable.Shared.Capacity / 2 / serverCount);
     }
 
     /// <summary>Opens the client port.</summary>

@@ -4,7 +4,7 @@ namespace Ordo.Olympics.Api;
 internal sealed record ElectionAndClockSettings
 {
     /// <summary>The clock of a front end starts up to this many seconds ahead of the system clock.</summary>
-    public const int MaxFrontEndClockOffset = 100;
+    public const int MaxFrontEndClockOffsetSeconds = 100;
 
     public TimeSpan ElectionPeriod { get; init; } = TimeSpan.FromSeconds(6);
 
@@ -18,9 +18,9 @@ internal sealed record ElectionAndClockSettings
     public TimeSpan ClockSyncPeriod => MaxClockSkew / (2 * MaxDriftRate);
 
     /// <summary>The clock of the database starts up to this many seconds ahead of the system clock.</summary>
-    public int MaxDatabaseClockOffset => (int)Math.Ceiling(MaxClockSkew.TotalSeconds);
+    public int MaxDatabaseClockOffsetSeconds => (int)Math.Ceiling(MaxClockSkew.TotalSeconds);
 
     /// <summary>How many seconds apart correct clocks can be: their initial offsets plus the permitted drift.</summary>
-    public double MaxClockSpread =>
-        Math.Max(MaxFrontEndClockOffset, MaxDatabaseClockOffset) + MaxClockSkew.TotalSeconds;
+    public double MaxClockSpreadSeconds =>
+        Math.Max(MaxFrontEndClockOffsetSeconds, MaxDatabaseClockOffsetSeconds) + MaxClockSkew.TotalSeconds;
 }

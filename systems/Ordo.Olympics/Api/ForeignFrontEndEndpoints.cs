@@ -17,7 +17,7 @@ internal sealed class ForeignFrontEndEndpoints(
     ScoreService scoreService
 )
 {
-    private const int MaxPid = 999;
+    private const int MaxFrontEndId = 999;
 
     private readonly Lock _lock = new();
 
@@ -25,33 +25,33 @@ internal sealed class ForeignFrontEndEndpoints(
     private long _latestLogicalTime;
 
     /// <summary>How long a foreign front end may hold up the multicast before it is removed from the group.</summary>
-    public static TimeSpan StallTimeout { get; } = TimeSpan.FromSeconds(10);
+    public static TimeSpan MulticastStallTimeout { get; } = TimeSpan.FromSeconds(10);
 
     public void MapEndpoints(Dictionary<(string, int), RpcHandler> methods)
     {
         methods[("joinMulticast", 3)] = arguments =>
-            JoinAsync(ParsePid(arguments[0]), PathArguments.ParseAddress(arguments[1]), secret: arguments[2]);
+            JoinAsync(ParseFrontEndId(arguments[0]), PathArguments.ParseAddress(arguments[1]), secret: arguments[2]);
         methods[("multicastMsg", 3)] = arguments =>
-            OnMessageAsync(
+            OnMulticastMessageAsync(
                 ParseLogicalTime(arguments[0]),
-                new LamportTimestamp(ParseLogicalTime(arguments[2]), ParsePid(arguments[1]))
+                new LamportTimestamp(ParseLogicalTime(arguments[2]), ParseFrontEndId(arguments[1]))
             );
         methods[("multicastAck", 4)] = arguments =>
-            OnAckAsync(
+            OnMulticastAckAsync(
                 ParseLogicalTime(arguments[0]),
-                new LamportTimestamp(ParseLogicalTime(arguments[2]), ParsePid(arguments[1])),
+                new LamportTimestamp(ParseLogicalTime(arguments[2]), ParseFrontEndId(arguments[1])),
                 PathArguments.ParseAddress(arguments[3])
             );
     }
 
-    private static int ParsePid(string text) => (int)PathArguments.ParseInteger(text, MaxPid);
+    private static int ParseFrontEndId(string text) => (int)PathArguments.ParseInteger(text, MaxFrontEndId);
 
     private static long ParseLogicalTime(string text) => PathArguments.ParseInteger(text, long.MaxValue);
 
     /// <summary>Half of a view's times are accepted, so that no call can push the clocks into the next view.</summary>
     private static void EnsureLogicalTimeInRange(ForeignMember member, long time)
     {
-        var start = GroupMulticast.GetViewStartTime(member.View);
+        var start = GroupMulticast.GetViewStartLogicalTime(member.View);
         var end = start + (GroupMulticast.TimesPerView / 2);
         if (time <= start || time > end)
         {
@@ -69,10 +69,10 @@ internal sealed class ForeignFrontEndEndpoints(
         }
 
         var member = await FindMemberAsync(address, foreign => foreign.Incarnation == incarnation);
-        return new JsonObject { ["clock"] = GroupMulticast.GetViewStartTime(member.View) };
+        return new JsonObject { ["clock"] = GroupMulticast.GetViewStartLogicalTime(member.View) };
     }
 
-    private async ValueTask<JsonObject> OnMessageAsync(long clock, LamportTimestamp message)
+    private async ValueTask<JsonObject> OnMulticastMessageAsync(long clock, LamportTimestamp message)
     {
         var member = await FindMemberAsync($"{message.Sender}", foreign => foreign.Pid == message.Sender);
         EnsureLogicalTimeInRange(member, clock);
@@ -93,7 +93,7 @@ internal sealed class ForeignFrontEndEndpoints(
         return [];
     }
 
-    private async ValueTask<JsonObject> OnAckAsync(long clock, LamportTimestamp message, string address)
+    private async ValueTask<JsonObject> OnMulticastAckAsync(long clock, LamportTimestamp message, string address)
     {
         var member = await FindMemberAsync(address, foreign => foreign.Address == address);
         EnsureLogicalTimeInRange(member, clock);

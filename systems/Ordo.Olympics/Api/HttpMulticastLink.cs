@@ -10,10 +10,10 @@ internal sealed class HttpMulticastLink : IMulticastLink
 {
     private const int MaxQueuedCalls = 100_000;
 
-    private readonly Channel<string> _queuedCalls = Channel.CreateBounded<string>(MaxQueuedCalls);
+    private readonly Channel<string> _queuedRequestPaths = Channel.CreateBounded<string>(MaxQueuedCalls);
     private readonly CancellationTokenSource _stop;
-    private readonly long _view;
-    private readonly string _self;
+    private readonly long _viewNumber;
+    private readonly string _selfAddress;
     private volatile bool _isBroken;
 
     /// <param name="address">The address of the foreign front end.</param>
@@ -21,7 +21,7 @@ internal sealed class HttpMulticastLink : IMulticastLink
     /// <param name="self">The address of this front end.</param>
     public HttpMulticastLink(string address, long view, string self, CancellationToken stop)
     {
-        (_view, _self) = (view, self);
+        (_viewNumber, _selfAddress) = (view, self);
         _stop = CancellationTokenSource.CreateLinkedTokenSource(stop);
         _ = RunAsync(address, _stop.Token);
     }
@@ -30,9 +30,13 @@ internal sealed class HttpMulticastLink : IMulticastLink
 
     public void Send(IReadOnlyList<MulticastFrame> frames)
     {
-        foreach (var call in frames.Where(frame => frame.View == _view).SelectMany(frame => ToHttpCalls(frame.Message)))
+        foreach (
+            var call in frames
+                .Where(frame => frame.View == _viewNumber)
+                .SelectMany(frame => ToRequestPaths(frame.Message))
+        )
         {
-            if (_isBroken || !_queuedCalls.Writer.TryWrite(call))
+            if (_isBroken || !_queuedRequestPaths.Writer.TryWrite(call))
             {
                 _isBroken = true;
                 return;
@@ -47,34 +51,34 @@ internal sealed class HttpMulticastLink : IMulticastLink
     }
 
     /// <summary>The source's protocol has no batches, and a sender acknowledges its own messages.</summary>
-    private IEnumerable<string> ToHttpCalls(GroupMessage message)
+    private IEnumerable<string> ToRequestPaths(GroupMessage message)
     {
         if (message is GroupMessage.Request request)
         {
             foreach (var timestamp in request.GetTimestamps())
             {
                 yield return $"multicastMsg/{timestamp.Time}/{timestamp.Sender}/{timestamp.Time}";
-                yield return FormatAckCall(timestamp.Time, timestamp);
+                yield return FormatAckPath(timestamp.Time, timestamp);
             }
         }
         else if (message is GroupMessage.Ack ack)
         {
             foreach (var timestamp in ack.Acknowledged.GetTimestamps())
             {
-                yield return FormatAckCall(ack.Clock, timestamp);
+                yield return FormatAckPath(ack.Clock, timestamp);
             }
         }
     }
 
-    private string FormatAckCall(long clock, LamportTimestamp message) =>
-        $"multicastAck/{clock}/{message.Sender}/{message.Time}/{_self}";
+    private string FormatAckPath(long clock, LamportTimestamp message) =>
+        $"multicastAck/{clock}/{message.Sender}/{message.Time}/{_selfAddress}";
 
     private async Task RunAsync(string address, CancellationToken stop)
     {
-        using var peerClient = new PeerClient(ForeignFrontEndEndpoints.StallTimeout.TotalSeconds);
+        using var peerClient = new PeerClient(ForeignFrontEndEndpoints.MulticastStallTimeout.TotalSeconds);
         try
         {
-            await foreach (var call in _queuedCalls.Reader.ReadAllAsync(stop))
+            await foreach (var call in _queuedRequestPaths.Reader.ReadAllAsync(stop))
             {
                 if (!await peerClient.TrySendAsync(address, call, stop))
                 {

@@ -28,7 +28,7 @@ internal sealed class MulticastLoop(
     private static readonly TimeSpan StepInterval = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Each report to the cluster's log costs a disk write on every member.</summary>
-    private static readonly TimeSpan RequestLogInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RequestCountReportInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly Channel<(long From, List<MulticastFrame> Frames)> _inbox = Channel.CreateBounded<(
         long,
@@ -36,16 +36,16 @@ internal sealed class MulticastLoop(
     )>(MaxInboxBatches);
 
     /// <summary>The links to the other front ends, by their runs.</summary>
-    private readonly Dictionary<long, IMulticastLink> _links = [];
+    private readonly Dictionary<long, IMulticastLink> _linksByIncarnation = [];
 
     private int _unsentRequestCount;
-    private int _unloggedRequestCount;
+    private int _unreportedRequestCount;
     private GroupChange.DrawWinner? _pendingRaffleDraw;
 
     /// <summary>The head of the hold-back queue, and the <see cref="Stopwatch"/> time at which it got there.</summary>
     private (LamportTimestamp? Request, long Since) _holdBackQueueHead;
 
-    public bool UsesClusterLog => usesClusterLog;
+    public bool OrdersRaffleByClusterLog => usesClusterLog;
 
     /// <summary>The raffle according to the multicast, or null until this front end has joined the group.</summary>
     public Raffle? Raffle { get; private set; }
@@ -65,10 +65,10 @@ internal sealed class MulticastLoop(
         );
 
     /// <summary>Adds a client request to the total order. The client does not wait for its delivery.</summary>
-    public void AddRequest()
+    public void AddClientRequest()
     {
         Interlocked.Increment(ref _unsentRequestCount);
-        Interlocked.Increment(ref _unloggedRequestCount);
+        Interlocked.Increment(ref _unreportedRequestCount);
     }
 
     /// <summary>Queues a message from another front end. Returns false if the queue is full.</summary>
@@ -99,7 +99,7 @@ internal sealed class MulticastLoop(
     }
 
     /// <summary>Receives the messages of another front end. The path ends with the sender's run.</summary>
-    public async Task AcceptLinkAsync(HttpContext context)
+    public async Task AcceptWebSocketLinkAsync(HttpContext context)
     {
         var incarnationText = context.Request.Path.Value!.Split('/')[^1];
         var isFromBrowser = context.Request.Headers.Origin.Count > 0;
@@ -122,12 +122,12 @@ internal sealed class MulticastLoop(
 
     /// <summary>Reports the number of new requests to the cluster's log, which gives them a second order.</summary>
     /// <exception cref="OrdoException">The cluster is unavailable.</exception>
-    public async Task LogRequestCountsAsync(CancellationToken stop)
+    public async Task ReportRequestCountsToClusterAsync(CancellationToken stop)
     {
-        using var timer = new PeriodicTimer(RequestLogInterval);
+        using var timer = new PeriodicTimer(RequestCountReportInterval);
         while (await timer.WaitForNextTickAsync(stop))
         {
-            if (Interlocked.Exchange(ref _unloggedRequestCount, 0) is > 0 and var requests)
+            if (Interlocked.Exchange(ref _unreportedRequestCount, 0) is > 0 and var requests)
             {
                 try
                 {
@@ -135,7 +135,7 @@ internal sealed class MulticastLoop(
                 }
                 catch (OrdoException failure) when (failure is OrdoUnavailableException or OrdoRejectedException)
                 {
-                    Interlocked.Add(ref _unloggedRequestCount, requests);
+                    Interlocked.Add(ref _unreportedRequestCount, requests);
                     throw;
                 }
             }
@@ -151,8 +151,8 @@ internal sealed class MulticastLoop(
         }
         finally
         {
-            _links.Values.ToList().ForEach(link => link.Dispose());
-            _links.Clear();
+            _linksByIncarnation.Values.ToList().ForEach(link => link.Dispose());
+            _linksByIncarnation.Clear();
         }
     }
 
@@ -220,7 +220,7 @@ internal sealed class MulticastLoop(
         {
             var frames = multicast.Outbox.ConvertAll(message => new MulticastFrame(message.View, message.Message));
             multicast.Outbox.Clear();
-            foreach (var link in _links.Values)
+            foreach (var link in _linksByIncarnation.Values)
             {
                 link.Send(frames);
             }
@@ -237,13 +237,13 @@ internal sealed class MulticastLoop(
     /// </remarks>
     private List<long> FindFailedIncarnations(GroupMulticast multicast, ForeignMember? foreign)
     {
-        var failed = _links.Where(link => link.Value.IsBroken).Select(link => link.Key).ToList();
+        var failed = _linksByIncarnation.Where(link => link.Value.IsBroken).Select(link => link.Key).ToList();
         var head = multicast.FirstHeldBack;
         if (foreign is null || head is null || head != _holdBackQueueHead.Request)
         {
             _holdBackQueueHead = (head, Stopwatch.GetTimestamp());
         }
-        else if (Stopwatch.GetElapsedTime(_holdBackQueueHead.Since) > ForeignFrontEndEndpoints.StallTimeout)
+        else if (Stopwatch.GetElapsedTime(_holdBackQueueHead.Since) > ForeignFrontEndEndpoints.MulticastStallTimeout)
         {
             failed.Add(foreign.Incarnation);
         }
@@ -254,17 +254,19 @@ internal sealed class MulticastLoop(
     /// <summary>Opens a link to each new member of the group, and closes those to former members.</summary>
     private void UpdateLinks(MulticastGroup current, long incarnation, CancellationToken stop)
     {
-        foreach (var removed in _links.Keys.Except(current.LiveMembers.Values).ToList())
+        foreach (var removed in _linksByIncarnation.Keys.Except(current.LiveMembers.Values).ToList())
         {
-            _links.Remove(removed, out var link);
+            _linksByIncarnation.Remove(removed, out var link);
             link!.Dispose();
         }
 
         foreach (
-            var other in current.LiveMembers.Values.Where(other => other != incarnation && !_links.ContainsKey(other))
+            var other in current.LiveMembers.Values.Where(other =>
+                other != incarnation && !_linksByIncarnation.ContainsKey(other)
+            )
         )
         {
-            _links[other] =
+            _linksByIncarnation[other] =
                 other == current.ForeignMember?.Incarnation
                     ? new HttpMulticastLink(current.ForeignMember.Address, current.ForeignMember.View, address, stop)
                     : new WebSocketMulticastLink(

@@ -8,31 +8,31 @@ namespace Ordo.Olympics.Api;
 internal sealed class OffsetClock(TimeProvider time, double offset)
 {
     /// <summary>Keeps timestamps and clock messages valid after an absurd <c>setClock</c> call.</summary>
-    private const double MaxOffset = 1_000_000;
+    private const double MaxOffsetSeconds = 1_000_000;
 
     private readonly Lock _lock = new();
-    private double _offset = offset;
+    private double _offsetSeconds = offset;
     private double _lastDifferenceToLeader;
 
     /// <summary>The current offset, in seconds.</summary>
-    public double Offset => Volatile.Read(ref _offset);
+    public double OffsetSeconds => Volatile.Read(ref _offsetSeconds);
 
     /// <summary>The current time in Unix seconds, with six decimals.</summary>
-    public string Now
+    public string NowAsUnixSecondsText
     {
         get
         {
-            var seconds = (time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalSeconds + Offset;
+            var seconds = (time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalSeconds + OffsetSeconds;
             return seconds.ToString("F6", CultureInfo.InvariantCulture);
         }
     }
 
-    /// <summary>Returns the difference to the leader's clock, and remembers it for <see cref="Adjust"/>.</summary>
+    /// <summary>Returns the difference to the leader's clock, and remembers it for <see cref="AdjustToAverage"/>.</summary>
     public double MeasureDifferenceToLeader(double leaderOffset)
     {
         lock (_lock)
         {
-            _lastDifferenceToLeader = _offset - leaderOffset;
+            _lastDifferenceToLeader = _offsetSeconds - leaderOffset;
             return _lastDifferenceToLeader;
         }
     }
@@ -43,18 +43,18 @@ internal sealed class OffsetClock(TimeProvider time, double offset)
     /// caller has read the clock during the round.
     /// </param>
     /// <returns>The new offset.</returns>
-    public double Adjust(double average, double? leaderOffset = null)
+    public double AdjustToAverage(double average, double? leaderOffset = null)
     {
         lock (_lock)
         {
-            var difference = _offset - leaderOffset ?? _lastDifferenceToLeader;
-            _offset = Math.Clamp(
-                BerkeleyClocks.ComputeAdjustedOffset(_offset, difference, average),
-                -MaxOffset,
-                MaxOffset
+            var difference = _offsetSeconds - leaderOffset ?? _lastDifferenceToLeader;
+            _offsetSeconds = Math.Clamp(
+                BerkeleyClocks.ComputeAdjustedOffset(_offsetSeconds, difference, average),
+                -MaxOffsetSeconds,
+                MaxOffsetSeconds
             );
             _lastDifferenceToLeader = average;
-            return _offset;
+            return _offsetSeconds;
         }
     }
 }

@@ -20,7 +20,11 @@ internal sealed class OlympicsClient(string dispatcher, TextWriter output) : IAs
     /// <summary>Asks a front-end.</summary>
     /// <param name="isIdempotent">Whether it does no harm to ask twice, when an answer is lost.</param>
     /// <returns>Null when an answer was lost and the request may have been carried out.</returns>
-    public async Task<JsonObject?> CallAsync(bool isIdempotent, CancellationToken stop, params string[] segments)
+    public async Task<JsonObject?> CallFrontEndAsync(
+        bool isIdempotent,
+        CancellationToken stop,
+        params string[] segments
+    )
     {
         for (var attempt = 0; ; attempt++)
         {
@@ -31,7 +35,7 @@ internal sealed class OlympicsClient(string dispatcher, TextWriter output) : IAs
                 );
             }
 
-            if (await GetFrontEndAsync(stop) is not { } server)
+            if (await GetFrontEndAddressAsync(stop) is not { } server)
             {
                 await Task.Delay(RetryDelay, stop);
             }
@@ -68,7 +72,7 @@ internal sealed class OlympicsClient(string dispatcher, TextWriter output) : IAs
     /// <summary>
     /// The front-end to ask; now and then another one, so that a server that comes back has clients again.
     /// </summary>
-    private async Task<string?> GetFrontEndAsync(CancellationToken stop)
+    private async Task<string?> GetFrontEndAddressAsync(CancellationToken stop)
     {
         await _lock.WaitAsync(stop);
         try

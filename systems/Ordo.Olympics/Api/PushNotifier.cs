@@ -14,7 +14,7 @@ internal sealed class PushNotifier(
     PeerClient peerClient
 )
 {
-    private const int MaxAttempts = 10; // Then a client is gone.
+    private const int MaxPushAttempts = 10; // Then a client is gone.
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
@@ -129,7 +129,7 @@ internal sealed class PushNotifier(
                 )
             )
             {
-                if (++attempts == MaxAttempts)
+                if (++attempts == MaxPushAttempts)
                 {
                     await registry.SubmitChangeAsync(
                         new RegistryChange.SetSubscription(client, eventName, Subscription: null)

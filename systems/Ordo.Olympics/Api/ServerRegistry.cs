@@ -13,9 +13,10 @@ internal sealed class ServerRegistry(IReplica<ReplicatedServerRegistry> replica,
     public string SelfAddress => self.Address;
 
     /// <summary>All that elect a leader, in the order of their ring.</summary>
-    public IReadOnlyList<ServerEntry> RingMembers => Read(state => state.Ring.ToList());
+    public IReadOnlyList<ServerEntry> ElectionRingServers => Read(state => state.Ring.ToList());
 
-    public IReadOnlyList<ServerEntry> FrontEnds => [.. RingMembers.Where(server => server.Tier == ServerTier.FrontEnd)];
+    public IReadOnlyList<ServerEntry> FrontEnds =>
+        [.. ElectionRingServers.Where(server => server.Tier == ServerTier.FrontEnd)];
 
     /// <summary>Whether the cluster has answered in the last seconds.</summary>
     public bool IsCurrent => Environment.TickCount64 - Volatile.Read(ref _lastHeartbeatMs) < StaleAfterMs;

@@ -20,18 +20,24 @@ internal static class TierEndpoints
         {
             [("getMedalTally", 1)] = arguments =>
             {
-                multicast.AddRequest();
+                multicast.AddClientRequest();
                 return scoreService.GetMedalTallyAsync(arguments[0]);
             },
             [("getScore", 1)] = arguments =>
             {
-                multicast.AddRequest();
+                multicast.AddClientRequest();
                 return scoreService.GetScoreAsync(arguments[0]);
             },
             [("incrementMedalTally", 3)] = arguments =>
-                scoreService.AddMedalAsync(arguments[0], arguments[1], arguments[2], clock.Now),
+                scoreService.AddMedalAsync(arguments[0], arguments[1], arguments[2], clock.NowAsUnixSecondsText),
             [("setScore", 4)] = arguments =>
-                scoreService.SetScoreAsync(arguments[0], arguments[1], arguments[2], arguments[3], clock.Now),
+                scoreService.SetScoreAsync(
+                    arguments[0],
+                    arguments[1],
+                    arguments[2],
+                    arguments[3],
+                    clock.NowAsUnixSecondsText
+                ),
             [("signIn", 1)] = arguments => ToEmptyResponseAsync(scoreService.AuthenticateAsync(arguments[0]).AsTask()),
             [("registerClient", 0)] = _ =>
                 ToEmptyResponseAsync(
@@ -45,7 +51,7 @@ internal static class TierEndpoints
                 ToEmptyResponseAsync(
                     pushNotifier.SubscribeAsync(
                         PathArguments.ParseAddress(arguments[0]),
-                        ScoreService.EnsureValidEvent(arguments[1])
+                        ScoreService.EnsureValidSportEvent(arguments[1])
                     )
                 ),
             [("unregisterClient", 2)] = arguments =>
@@ -53,7 +59,7 @@ internal static class TierEndpoints
                     registry.SubmitChangeAsync(
                         new RegistryChange.SetSubscription(
                             PathArguments.ParseAddress(arguments[0]),
-                            ScoreService.EnsureValidEvent(arguments[1]),
+                            ScoreService.EnsureValidSportEvent(arguments[1]),
                             Subscription: null
                         )
                     )
@@ -78,14 +84,14 @@ internal static class TierEndpoints
             [("query_score_by_game", 1)] = arguments => scoreService.GetScoreAsync(arguments[0]),
             [("query_board", 0)] = _ => scoreService.GetScoreboardAsync(),
             [("increment_medal_tally", 4)] = arguments =>
-                scoreService.AddMedalAsync(arguments[0], arguments[1], arguments[2], ParseTime(arguments[3])),
+                scoreService.AddMedalAsync(arguments[0], arguments[1], arguments[2], ParseUnixTimestamp(arguments[3])),
             [("update_score_by_game", 5)] = arguments =>
                 scoreService.SetScoreAsync(
                     arguments[0],
                     arguments[1],
                     arguments[2],
                     arguments[3],
-                    ParseTime(arguments[4])
+                    ParseUnixTimestamp(arguments[4])
                 ),
         };
 
@@ -109,7 +115,7 @@ internal static class TierEndpoints
                             ? $"No load on {arguments[0]}"
                             : $"No server with address {arguments[0]} found"
                     ),
-            [("getAllServers", 0)] = _ => new(ToServerListResponse(registry.RingMembers)),
+            [("getAllServers", 0)] = _ => new(ToServerListResponse(registry.ElectionRingServers)),
             [("getAllFrontEndServers", 0)] = _ => new(ToServerListResponse(registry.FrontEnds)),
             [("getLeaderElectionLock", 0)] = async _ => new JsonObject
             {
@@ -157,7 +163,7 @@ internal static class TierEndpoints
     private static JsonObject ToServerListResponse(IEnumerable<ServerEntry> servers) =>
         new() { ["servers"] = new JsonArray([.. servers.Select(server => JsonValue.Create(server.Address))]) };
 
-    private static string ParseTime(string text) =>
+    private static string ParseUnixTimestamp(string text) =>
         PathArguments
             .ParseDouble(text, 0, ScoreService.MaxUnixSeconds - 1)
             .ToString("F6", CultureInfo.InvariantCulture);

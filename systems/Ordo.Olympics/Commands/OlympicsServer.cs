@@ -51,8 +51,11 @@ internal sealed class OlympicsServer : IAsyncDisposable
             TimeProvider.System,
             tier switch
             {
-                ServerTier.FrontEnd => Random.Shared.Next(1, ElectionAndClockSettings.MaxFrontEndClockOffset + 1),
-                ServerTier.Database => Random.Shared.Next(1, ring.MaxDatabaseClockOffset + 1),
+                ServerTier.FrontEnd => Random.Shared.Next(
+                    1,
+                    ElectionAndClockSettings.MaxFrontEndClockOffsetSeconds + 1
+                ),
+                ServerTier.Database => Random.Shared.Next(1, ring.MaxDatabaseClockOffsetSeconds + 1),
                 _ => 0,
             }
         );
@@ -67,7 +70,7 @@ internal sealed class OlympicsServer : IAsyncDisposable
 
     /// <summary>Runs a server until told to stop.</summary>
     public static async Task RunAsync(
-        OlympicsOptions options,
+        OlympicsCliOptions options,
         ParseResult parseResult,
         ServerTier tier,
         IPEndPoint address,
@@ -90,7 +93,7 @@ internal sealed class OlympicsServer : IAsyncDisposable
                 );
                 server.Registry = new ServerRegistry(
                     await server.OpenReplicaAsync<ReplicatedServerRegistry>("olympics-servers", serverStop),
-                    new ServerEntry($"{address}", tier, Random.Shared.NextInt64(), server.Clock.Offset, number)
+                    new ServerEntry($"{address}", tier, Random.Shared.NextInt64(), server.Clock.OffsetSeconds, number)
                 );
                 List<Func<CancellationToken, Task>> loops = [];
                 if (tier != ServerTier.Dispatcher) // The dispatcher never reads or writes scores.
@@ -155,7 +158,7 @@ internal sealed class OlympicsServer : IAsyncDisposable
     }
 
     /// <summary>Does it again, and after a while, when the cluster has not answered or a disk is full.</summary>
-    private static async Task RunWithRestartAsync(Func<CancellationToken, Task> loop, CancellationToken stop)
+    private static async Task RunLoopWithRetryAsync(Func<CancellationToken, Task> loop, CancellationToken stop)
     {
         for (var lastError = ""; ; )
         {
@@ -204,7 +207,7 @@ internal sealed class OlympicsServer : IAsyncDisposable
         };
         host.ListenHttp(address);
         host.MapRoutes(app => app.UseWebSockets().Run(handlers.HandleRequest));
-        var initialOffset = Clock.Offset; // The leader can set the clock as soon as the port is open.
+        var initialOffset = Clock.OffsetSeconds; // The leader can set the clock as soon as the port is open.
         await host.StartAsync(stop);
         Print($"{startupMessage} {address.Address} {address.Port}");
         Print(
@@ -218,9 +221,9 @@ internal sealed class OlympicsServer : IAsyncDisposable
         try
         {
             Func<CancellationToken, Task> heartbeatLoop = token =>
-                Registry.RunHeartbeatsAsync(() => Clock.Offset, token);
+                Registry.RunHeartbeatsAsync(() => Clock.OffsetSeconds, token);
             await await Task.WhenAny(
-                handlers.BackgroundLoops.Append(heartbeatLoop).Select(loop => RunWithRestartAsync(loop, stop))
+                handlers.BackgroundLoops.Append(heartbeatLoop).Select(loop => RunLoopWithRetryAsync(loop, stop))
             );
         }
         finally

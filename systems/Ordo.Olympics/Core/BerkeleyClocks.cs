@@ -14,7 +14,7 @@ internal static class BerkeleyClocks
     /// How far apart correct clocks can be, in seconds. It must cover clocks that were never synchronized. Otherwise
     /// each of them counts as faulty, and all servers merely copy the leader's clock.
     /// </param>
-    public static double ComputeAverage(IReadOnlyCollection<double> differences, double maxSpread) =>
+    public static double ComputeFaultTolerantAverage(IReadOnlyCollection<double> differences, double maxSpread) =>
         differences
             .Select(lowest => differences.Where(other => other >= lowest && other - lowest <= maxSpread).ToList())
             .MaxBy(closeClocks => closeClocks.Count)!

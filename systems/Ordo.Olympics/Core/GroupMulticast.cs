@@ -46,7 +46,7 @@ internal sealed class GroupMulticast(int self, long incarnation)
             .FirstOrDefault();
 
     /// <summary>Returns the value of the logical clocks at the start of a view.</summary>
-    public static long GetViewStartTime(long view) => view * TimesPerView;
+    public static long GetViewStartLogicalTime(long view) => view * TimesPerView;
 
     /// <summary>
     /// Multicasts client requests. Returns the first timestamp, or null if this front end is not in the group yet.
@@ -90,7 +90,7 @@ internal sealed class GroupMulticast(int self, long incarnation)
         {
             _views[view.Number] = (
                 view,
-                new ViewMulticast([.. view.Members.Keys], self, GetViewStartTime(view.Number))
+                new ViewMulticast([.. view.Members.Keys], self, GetViewStartLogicalTime(view.Number))
             );
         }
 

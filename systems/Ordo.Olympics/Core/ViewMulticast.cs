@@ -69,7 +69,7 @@ internal sealed class ViewMulticast(IReadOnlyCollection<int> members, int self, 
                     _multicast.ReceiveMessage(new MulticastMessage<ValueTuple>(timestamp, default));
                 }
 
-                Outbox.Add(new GroupMessage.Ack(_multicast.Clock, request));
+                Outbox.Add(new GroupMessage.Ack(_multicast.LamportClock, request));
                 break;
             case GroupMessage.Ack(var clock, var received):
                 _multicast.ReceiveAck(new MulticastAck(from, clock, received.GetTimestamps().Last()));

@@ -16,7 +16,7 @@ internal sealed class DatabaseClient(string database, string secret) : IScoreSto
 
     public async ValueTask<IReadOnlyDictionary<string, ScoreCell>?> ReadRowAsync(string row)
     {
-        var (method, valuesField) = ScoreService.Teams.Contains(row)
+        var (method, valuesField) = ScoreService.TeamNames.Contains(row)
             ? ("query_medal_tally_by_team", "medals")
             : ("query_score_by_game", "scores");
         var response = await CallAsync(isWrite: false, method, row);

@@ -13,7 +13,7 @@ namespace Ordo.Olympics.Scores;
 internal sealed class FileScoreStore : IScoreStore
 {
     private readonly ScoreDirectory _directory;
-    private readonly Dictionary<string, FileState> _files;
+    private readonly Dictionary<string, FileState> _fileStatesByRow;
 
     /// <summary>The stored changes, for the page and for push clients. Its lock is never held during I/O.</summary>
     private readonly Scoreboard _scoreboard;
@@ -24,14 +24,14 @@ internal sealed class FileScoreStore : IScoreStore
     public FileScoreStore(ScoreDirectory directory, TimeProvider time)
     {
         _directory = directory;
-        _files = ScoreFile.All.ToDictionary(
+        _fileStatesByRow = ScoreFile.All.ToDictionary(
             file => file.RowName,
             file => new FileState(file) { Row = directory.LoadRow(file) }
         );
 
         // Front ends remember the number of the last update that they pushed, so numbers must grow across restarts.
         _scoreboard = new Scoreboard { LastUpdateNumber = time.GetUtcNow().UtcTicks };
-        foreach (var fileState in _files.Values)
+        foreach (var fileState in _fileStatesByRow.Values)
         {
             if (fileState.Row is { } row)
             {
@@ -40,11 +40,12 @@ internal sealed class FileScoreStore : IScoreStore
         }
     }
 
-    public ValueTask<IReadOnlyDictionary<string, ScoreCell>?> ReadRowAsync(string row) => new(_files[row].Row);
+    public ValueTask<IReadOnlyDictionary<string, ScoreCell>?> ReadRowAsync(string row) =>
+        new(_fileStatesByRow[row].Row);
 
     public async Task WriteAsync(ScoreChange change)
     {
-        var fileState = _files[change.Row];
+        var fileState = _fileStatesByRow[change.Row];
         var stored = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         fileState.PendingWrites.Enqueue((change, stored));
         await fileState.WriteLock.WaitAsync();

@@ -7,7 +7,7 @@ namespace Ordo.Olympics.Scores;
 internal sealed class ReplicatedScoreStore(IReplica<Scoreboard> board, TimeSpan? pullInterval, TimeProvider time)
     : IScoreStore
 {
-    private volatile Cache? _cache;
+    private volatile CachedRows? _cache;
 
     public ValueTask<IReadOnlyDictionary<string, ScoreCell>?> ReadRowAsync(string row)
     {
@@ -19,7 +19,7 @@ internal sealed class ReplicatedScoreStore(IReplica<Scoreboard> board, TimeSpan?
         var cache = _cache;
         if (cache is null || time.GetElapsedTime(cache.CreatedAt) >= pullInterval)
         {
-            cache = new Cache(board.Read(state => state.Rows.ToDictionary()), time.GetTimestamp());
+            cache = new CachedRows(board.Read(state => state.Rows.ToDictionary()), time.GetTimestamp());
             _cache = cache;
         }
 
@@ -34,5 +34,5 @@ internal sealed class ReplicatedScoreStore(IReplica<Scoreboard> board, TimeSpan?
 
     public ValueTask<Scoreboard> ReadScoreboardAsync() => new(board.Read(state => state.Clone()));
 
-    private sealed record Cache(Dictionary<string, IReadOnlyDictionary<string, ScoreCell>> Rows, long CreatedAt);
+    private sealed record CachedRows(Dictionary<string, IReadOnlyDictionary<string, ScoreCell>> Rows, long CreatedAt);
 }

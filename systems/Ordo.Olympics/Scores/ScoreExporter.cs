@@ -15,7 +15,7 @@ internal sealed class ScoreExporter
     private static readonly TimeSpan ExportInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly ScoreDirectory _directory;
-    private readonly IReplica<Scoreboard> _scoreboard;
+    private readonly IReplica<Scoreboard> _scoreboardReplica;
     private readonly string _topicId;
 
     /// <summary>The content of each file that exists, by its row.</summary>
@@ -24,7 +24,7 @@ internal sealed class ScoreExporter
     private ScoreExporter(ScoreDirectory directory, IReplica<Scoreboard> board, string topicId)
     {
         _directory = directory;
-        _scoreboard = board;
+        _scoreboardReplica = board;
         _topicId = topicId;
     }
 
@@ -112,7 +112,7 @@ internal sealed class ScoreExporter
         {
             // Front ends may already accept updates, so the import applies only if the row is still the same.
             var import = new ScoreChange(file.RowName, fileRow, ScoreChangeKind.Import, Expected: clusterRow);
-            if (hasClusterChanged || !await _scoreboard.SubmitAsync(import, stop))
+            if (hasClusterChanged || !await _scoreboardReplica.SubmitAsync(import, stop))
             {
                 throw new CommandException(
                     $"The file {_directory.GetPath(file.FileName)} and the replicated store both have changes to "
@@ -126,7 +126,7 @@ internal sealed class ScoreExporter
     }
 
     private IReadOnlyDictionary<string, ScoreCell>? ReadRow(ScoreFile file) =>
-        _scoreboard.Read(state => state.Rows.GetValueOrDefault(file.RowName));
+        _scoreboardReplica.Read(state => state.Rows.GetValueOrDefault(file.RowName));
 
     /// <summary>The record of another cluster is ignored, because this one may never have had those values.</summary>
     private ExportRecord? ReadExportRecord(ScoreFile file) =>

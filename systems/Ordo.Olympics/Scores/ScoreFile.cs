@@ -10,12 +10,12 @@ internal sealed record ScoreFile(string RowName, IReadOnlyList<string> Columns, 
 {
     public static IReadOnlyList<ScoreFile> All { get; } =
     [
-        .. ScoreService.Events.Select(eventName => new ScoreFile(
+        .. ScoreService.SportEventNames.Select(eventName => new ScoreFile(
             eventName,
-            ScoreService.Teams,
+            ScoreService.TeamNames,
             $"{eventName}_score.json"
         )),
-        .. ScoreService.Teams.Select(team => new ScoreFile(team, ScoreService.MedalTypes, $"{team}_medal.json")),
+        .. ScoreService.TeamNames.Select(team => new ScoreFile(team, ScoreService.MedalTypes, $"{team}_medal.json")),
     ];
 
     public string Format(IReadOnlyDictionary<string, ScoreCell> cells)

@@ -21,13 +21,15 @@ internal sealed class ScoreService(IScoreStore store, string secret, TimeProvide
 
     private readonly byte[] _secretHash = SHA256.HashData(Encoding.UTF8.GetBytes(secret));
 
-    public static IReadOnlyList<string> Teams { get; } = ["Gaul", "Rome"];
-    public static IReadOnlyList<string> Events { get; } = ["Luge", "Stone Curling", "Stone Skating"];
+    public static IReadOnlyList<string> TeamNames { get; } = ["Gaul", "Rome"];
+    public static IReadOnlyList<string> SportEventNames { get; } = ["Luge", "Stone Curling", "Stone Skating"];
     public static IReadOnlyList<string> MedalTypes { get; } = ["Bronze", "Silver", "Gold"];
 
     /// <exception cref="RequestFailedException">There is no such event.</exception>
-    public static string EnsureValidEvent(string eventName) =>
-        Events.Contains(eventName) ? eventName : throw new RequestFailedException($"Invalid game '{eventName}'");
+    public static string EnsureValidSportEvent(string eventName) =>
+        SportEventNames.Contains(eventName)
+            ? eventName
+            : throw new RequestFailedException($"Invalid game '{eventName}'");
 
     /// <summary>Formats the values of a row and the times of their last updates, with 0 for never.</summary>
     public static (JsonObject Values, JsonObject Times) FormatRow(
@@ -50,7 +52,7 @@ internal sealed class ScoreService(IScoreStore store, string secret, TimeProvide
         ToResponse("medals", MedalTypes, await store.ReadRowAsync(EnsureValidTeam(team)));
 
     public async ValueTask<JsonObject> GetScoreAsync(string eventName) =>
-        ToResponse("scores", Teams, await store.ReadRowAsync(EnsureValidEvent(eventName)));
+        ToResponse("scores", TeamNames, await store.ReadRowAsync(EnsureValidSportEvent(eventName)));
 
     /// <summary>The board is a JSON string, because the protocol's object keys cannot contain spaces.</summary>
     public async ValueTask<JsonObject> GetScoreboardAsync() =>
@@ -80,7 +82,7 @@ internal sealed class ScoreService(IScoreStore store, string secret, TimeProvide
             ["Gaul"] = new(PathArguments.ParseInteger(gaul, MaxScore), timestamp),
             ["Rome"] = new(PathArguments.ParseInteger(rome, MaxScore), timestamp),
         };
-        await store.WriteAsync(new ScoreChange(EnsureValidEvent(eventName), scores));
+        await store.WriteAsync(new ScoreChange(EnsureValidSportEvent(eventName), scores));
         return [];
     }
 
@@ -100,7 +102,7 @@ internal sealed class ScoreService(IScoreStore store, string secret, TimeProvide
     }
 
     private static string EnsureValidTeam(string team) =>
-        Teams.Contains(team) ? team : throw new RequestFailedException($"Invalid team '{team}'");
+        TeamNames.Contains(team) ? team : throw new RequestFailedException($"Invalid team '{team}'");
 
     private static JsonObject ToResponse(
         string name,

@@ -11,7 +11,7 @@ internal sealed class LocalServerController(IReadOnlyList<string> addresses)
     private const string CommandPrefix = "Scoreboard command:";
 
     /// <summary>What a button can say.</summary>
-    public static IReadOnlyList<string> Actions { get; } = ["kill", "start"];
+    public static IReadOnlyList<string> ActionNames { get; } = ["kill", "start"];
 
     public static string FormatCommand(string action, string address) => $"{CommandPrefix} {action} {address}";
 

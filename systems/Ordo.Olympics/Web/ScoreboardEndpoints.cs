@@ -28,11 +28,8 @@ internal sealed class ScoreboardEndpoints(
     private static readonly TimeSpan LongPollTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>A page may go on with any front-end when its own is gone.</summary>
-    private static readonly IReadOnlyDictionary<string, RequestDelegate> StaticFiles = EmbeddedWebFiles.CreateHandlers(
-        typeof(ScoreboardEndpoints).Assembly,
-        prefix: "Web/",
-        connectSources: "http:"
-    );
+    private static readonly IReadOnlyDictionary<string, RequestDelegate> StaticFileHandlers =
+        EmbeddedWebFiles.CreateHandlers(typeof(ScoreboardEndpoints).Assembly, prefix: "Web/", connectSources: "http:");
 
     private readonly Lock _lock = new();
     private string _statusJson = "";
@@ -40,21 +37,21 @@ internal sealed class ScoreboardEndpoints(
     private long _refreshedAt;
     private Task _refreshTask = Task.CompletedTask;
     private volatile Scoreboard _scoreboard = new();
-    private volatile string? _storeError;
+    private volatile string? _scoreStoreErrorMessage;
 
     /// <summary>Returns whether a request is for one of the static files of the pages.</summary>
     public static bool IsPageFile(HttpRequest request) =>
-        request.Path.Value is "/" or "/cacofonix" || StaticFiles.ContainsKey(request.Path.Value ?? "");
+        request.Path.Value is "/" or "/cacofonix" || StaticFileHandlers.ContainsKey(request.Path.Value ?? "");
 
     /// <summary>What answers a request of a browser; null where it is none.</summary>
     public RequestDelegate? FindHandler(HttpRequest request) =>
         request.Path.Value! switch
         {
-            "/" => StaticFiles["/scoreboard.html"],
-            "/cacofonix" => StaticFiles["/cacofonix.html"],
+            "/" => StaticFileHandlers["/scoreboard.html"],
+            "/cacofonix" => StaticFileHandlers["/cacofonix.html"],
             var path when path.StartsWith("/watch/", StringComparison.Ordinal) => HandleLongPollAsync,
             var path when path.StartsWith("/server/", StringComparison.Ordinal) => HandleServerControlAsync,
-            var path => StaticFiles.GetValueOrDefault(path),
+            var path => StaticFileHandlers.GetValueOrDefault(path),
         };
 
     /// <summary>Answers with what there is as soon as it is another version than the asker has.</summary>
@@ -83,7 +80,7 @@ internal sealed class ScoreboardEndpoints(
             controlServer is not null
             && HttpMethods.IsPost(context.Request.Method)
             && segments.Length == 4
-            && LocalServerController.Actions.Contains(segments[2])
+            && LocalServerController.ActionNames.Contains(segments[2])
             && registry.Read(state => state.Servers.ContainsKey(segments[3]));
         context.Response.StatusCode = isAllowed ? StatusCodes.Status202Accepted : StatusCodes.Status403Forbidden;
         context.Response.Headers.AccessControlAllowOrigin = "*";
@@ -121,11 +118,11 @@ internal sealed class ScoreboardEndpoints(
         try
         {
             _scoreboard = await store.ReadScoreboardAsync();
-            _storeError = null;
+            _scoreStoreErrorMessage = null;
         }
         catch (RequestFailedException error)
         {
-            _storeError = error.Message;
+            _scoreStoreErrorMessage = error.Message;
         }
     }
 
@@ -141,15 +138,15 @@ internal sealed class ScoreboardEndpoints(
         return new
         {
             registry.IsCurrent,
-            StoreError = _storeError,
+            StoreError = _scoreStoreErrorMessage,
             CanControlServers = controlServer is not null,
-            Medals = ScoreService.Teams.ToDictionary(
+            Medals = ScoreService.TeamNames.ToDictionary(
                 team => team,
                 team => ScoreService.FormatRow(ScoreService.MedalTypes, rows.GetValueOrDefault(team)).Values
             ),
-            Scores = ScoreService.Events.ToDictionary(
+            Scores = ScoreService.SportEventNames.ToDictionary(
                 eventName => eventName,
-                eventName => ScoreService.FormatRow(ScoreService.Teams, rows.GetValueOrDefault(eventName)).Values
+                eventName => ScoreService.FormatRow(ScoreService.TeamNames, rows.GetValueOrDefault(eventName)).Values
             ),
             LastChange = lastChange,
             Servers = servers.Select(server => new
@@ -171,7 +168,7 @@ internal sealed class ScoreboardEndpoints(
                 },
                 new { Count = (long?)logRaffle.RequestCount, RecentSenders = logRaffle.RecentSenders.ToArray() },
             },
-            RaffleOrderIndex = multicast.UsesClusterLog ? 1 : 0,
+            RaffleOrderIndex = multicast.OrdersRaffleByClusterLog ? 1 : 0,
             Winners = winners,
         };
     }

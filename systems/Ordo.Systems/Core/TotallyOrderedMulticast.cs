@@ -54,7 +54,7 @@ public sealed class TotallyOrderedMulticast<T>
 
         if (state is not null)
         {
-            Clock = state.Clock;
+            LamportClock = state.LamportClock;
             _holdBackQueue.UnionWith(state.HoldBackQueue);
             foreach (var ack in state.Acks)
             {
@@ -64,7 +64,7 @@ public sealed class TotallyOrderedMulticast<T>
     }
 
     /// <summary>The logical clock.</summary>
-    public long Clock { get; private set; }
+    public long LamportClock { get; private set; }
 
     /// <summary>The messages that were received but not yet delivered, in timestamp order.</summary>
     public IReadOnlyCollection<MulticastMessage<T>> HoldBackQueue => _holdBackQueue;
@@ -73,8 +73,8 @@ public sealed class TotallyOrderedMulticast<T>
     /// <returns>The message to send to every other member.</returns>
     public MulticastMessage<T> Multicast(T payload)
     {
-        Clock++;
-        var message = new MulticastMessage<T>(new LamportTimestamp(Clock, _self), payload);
+        LamportClock++;
+        var message = new MulticastMessage<T>(new LamportTimestamp(LamportClock, _self), payload);
         AddToHoldBackQueue(message);
         return message;
     }
@@ -90,7 +90,7 @@ public sealed class TotallyOrderedMulticast<T>
             AddToHoldBackQueue(message);
         }
 
-        return new MulticastAck(_self, Clock, message.Timestamp);
+        return new MulticastAck(_self, LamportClock, message.Timestamp);
     }
 
     /// <summary>Records another member's acknowledgment, which may arrive before the message itself.</summary>
@@ -99,7 +99,7 @@ public sealed class TotallyOrderedMulticast<T>
     {
         if (ack.Member != _self && !HasAcknowledged(ack.Member, ack.MessageTimestamp))
         {
-            AdvanceClock(ack.Clock);
+            AdvanceClock(ack.LamportClock);
             RecordAck(ack.Member, ack.MessageTimestamp);
         }
     }
@@ -144,9 +144,9 @@ public sealed class TotallyOrderedMulticast<T>
     }
 
     /// <summary>Returns a copy of the state, from which the constructor resumes this member.</summary>
-    public MulticastState<T> GetState() => new(Clock, [.. _holdBackQueue], [.. GetLatestAcks()]);
+    public MulticastState<T> GetState() => new(LamportClock, [.. _holdBackQueue], [.. GetLatestAcks()]);
 
-    private void AdvanceClock(long received) => Clock = checked(Math.Max(Clock, received) + 1);
+    private void AdvanceClock(long received) => LamportClock = checked(Math.Max(LamportClock, received) + 1);
 
     private void AddToHoldBackQueue(MulticastMessage<T> message)
     {
@@ -168,7 +168,7 @@ public sealed class TotallyOrderedMulticast<T>
             .OrderBy(entry => entry.Key)
             .Select(entry => new MulticastAck(
                 entry.Key.Member,
-                Clock,
+                LamportClock,
                 new LamportTimestamp(entry.Value, entry.Key.Sender)
             ));
 }

@@ -88,7 +88,7 @@ public sealed class ConnectionTable(int capacity)
                 table.AddToEvictionQueue(entry.ListNode, _connectionsWithoutRequest);
             }
 
-            evicted?.Close();
+            evicted?.CloseConnection();
             return entry;
         }
 
@@ -109,17 +109,17 @@ public sealed class ConnectionTable(int capacity)
     public sealed class Entry : IDisposable
     {
         private readonly ConnectionTable _table;
-        private readonly LinkedList<Entry> _activeQueue;
+        private readonly LinkedList<Entry> _activeConnections;
 
         internal Entry(ConnectionTable table, LinkedList<Entry> activeQueue, Action close)
         {
             _table = table;
-            _activeQueue = activeQueue;
-            Close = close;
+            _activeConnections = activeQueue;
+            CloseConnection = close;
             ListNode = new LinkedListNode<Entry>(this);
         }
 
-        internal Action Close { get; }
+        internal Action CloseConnection { get; }
 
         internal LinkedListNode<Entry> ListNode { get; }
 
@@ -130,7 +130,7 @@ public sealed class ConnectionTable(int capacity)
             {
                 if (_table.Remove(ListNode))
                 {
-                    _table.AddToEvictionQueue(ListNode, _activeQueue);
+                    _table.AddToEvictionQueue(ListNode, _activeConnections);
                 }
             }
         }

@@ -85,7 +85,7 @@ public sealed class KestrelHost : IAsyncDisposable
     public Func<HttpRequest, bool> IsStateChangingGet { get; init; } = _ => false;
 
     /// <summary>The number of the first port of HTTP or gRPC once it listens.</summary>
-    public int Port => new Uri(_app!.Urls.First()).Port;
+    public int FirstHttpPort => new Uri(_app!.Urls.First()).Port;
 
     /// <summary>The address behind a host name.</summary>
     /// <exception cref="ListenException">There is none.</exception>

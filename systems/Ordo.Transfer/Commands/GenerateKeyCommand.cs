@@ -15,7 +15,7 @@ internal static class GenerateKeyCommand
         );
         command.SetAction(_ =>
         {
-            Console.Out.WriteLine(TransferKey.Generate());
+            Console.Out.WriteLine(TransferKey.GenerateHexKey());
             return 0;
         });
         return command;

@@ -64,20 +64,20 @@ internal static class ReceiveCommand
             Description =
                 "Take names with a part that begins with a dot, such as .bashrc or .ssh/authorized_keys; without it they are refused.",
         };
-        var maxSize = CliOptions.NumberOption(
+        var maxSize = CliOptions.IntegerOption(
             "--max-size",
             "The largest file that is taken, in bytes. Default: what the disk has room for.",
             0,
             long.MaxValue
         );
-        var maxSessions = CliOptions.NumberOption(
+        var maxSessions = CliOptions.IntegerOption(
             "--max-sessions",
-            $"How many senders are served at a time; classic ones have the room that those of the fast mode leave, for whom there is memory for {new FastReceiverOptions().MaxSessionsByMemory}. Default {ClassicReceiverOptions.DefaultMaxSessions}.",
+            $"How many senders are served at a time; classic ones have the room that those of the fast mode leave, for whom there is memory for {new FastReceiverOptions().MaxSessionsByMemory}. Default {StopAndWaitReceiverOptions.DefaultMaxSessions}.",
             1,
             MaxSessions
         );
         var fsync = new Option<bool>("--fsync") { Description = "Acknowledge a file once it is on the disk itself." };
-        var classic = new Option<bool>("--classic")
+        var stopAndWait = new Option<bool>("--classic")
         {
             Description = "Speak only the classic protocol, with other receivers of Ordo too.",
         };
@@ -99,7 +99,7 @@ internal static class ReceiveCommand
             maxSize,
             maxSessions,
             fsync,
-            classic,
+            stopAndWait,
             keyFile,
             json,
         };
@@ -113,7 +113,7 @@ internal static class ReceiveCommand
 
                 var local = ParseEndPoint(parseResult.GetRequiredValue(host), parseResult.GetRequiredValue(port));
                 var key = parseResult.GetValue(keyFile) is { } file ? TransferKey.Load(file) : null;
-                if (key is not null && parseResult.GetValue(classic))
+                if (key is not null && parseResult.GetValue(stopAndWait))
                 {
                     throw new CommandException(
                         "the classic protocol has no keys: leave out --classic or --key-file.",
@@ -122,7 +122,7 @@ internal static class ReceiveCommand
                 }
 
                 var sessionLimit = (int)(
-                    parseResult.GetValue(maxSessions) ?? ClassicReceiverOptions.DefaultMaxSessions
+                    parseResult.GetValue(maxSessions) ?? StopAndWaitReceiverOptions.DefaultMaxSessions
                 );
                 var inboxOptions = new InboxOptions(parseResult.GetRequiredValue(directory))
                 {
@@ -131,10 +131,10 @@ internal static class ReceiveCommand
                     MaxFileSize = parseResult.GetValue(maxSize) ?? long.MaxValue,
                     Fsync = parseResult.GetValue(fsync),
                 };
-                var options = new ClassicReceiverOptions
+                var options = new StopAndWaitReceiverOptions
                 {
                     MaxSessions = sessionLimit,
-                    SupportsFastMode = !parseResult.GetValue(classic),
+                    SupportsFastMode = !parseResult.GetValue(stopAndWait),
                     RequiresEncryptionKey = key is not null,
                 };
                 return RunAsync(
@@ -152,7 +152,7 @@ internal static class ReceiveCommand
     private static async Task<int> RunAsync(
         IPEndPoint local,
         InboxOptions inboxOptions,
-        ClassicReceiverOptions options,
+        StopAndWaitReceiverOptions options,
         FastReceiverOptions fastOptions,
         bool json
     )

@@ -22,13 +22,13 @@ internal static class RelayCommand
             "--reorder",
             "How many of 100 are held back by 5 ms, so that later ones overtake them. Default 0."
         );
-        var roundTrip = CliOptions.NumberOption(
+        var roundTrip = CliOptions.IntegerOption(
             "--rtt",
             "The round trip it adds, in milliseconds. Default 0.",
             0,
             60_000
         );
-        var rate = CliOptions.NumberOption(
+        var rate = CliOptions.IntegerOption(
             "--rate",
             "How many bytes a second pass each way; more wait 100 ms at most, and are lost then. Default: no limit.",
             1_000,

@@ -26,7 +26,7 @@ internal static class SendCommand
         {
             Description = "Send every file and folder that is named, each under its own name.",
         };
-        var classic = new Option<bool>("--classic")
+        var stopAndWait = new Option<bool>("--classic")
         {
             Description = "Speak only the classic protocol, with a receiver of Ordo too.",
         };
@@ -50,7 +50,7 @@ internal static class SendCommand
             server,
             paths,
             all,
-            classic,
+            stopAndWait,
             keyFile,
             timeout,
             json,
@@ -61,7 +61,7 @@ internal static class SendCommand
             var items = SendItemCollector.FromArguments(parseResult.GetRequiredValue(paths), parseResult.GetValue(all));
             using var stop = new ShutdownSignals();
             var key = parseResult.GetValue(keyFile) is { } file ? TransferKey.Load(file) : null;
-            if (key is not null && parseResult.GetValue(classic))
+            if (key is not null && parseResult.GetValue(stopAndWait))
             {
                 throw new CommandException(
                     "the classic protocol has no keys: leave out --classic or --key-file.",
@@ -74,7 +74,14 @@ internal static class SendCommand
                 EncryptionKey = key,
                 IdleTimeout = parseResult.GetValue(timeout) ?? FastSendOptions.DefaultIdleTimeout,
             };
-            return Run(target, items, parseResult.GetValue(classic), options, parseResult.GetValue(json), stop.Token);
+            return Run(
+                target,
+                items,
+                parseResult.GetValue(stopAndWait),
+                options,
+                parseResult.GetValue(json),
+                stop.Token
+            );
         });
         return command;
     }
@@ -82,7 +89,7 @@ internal static class SendCommand
     private static int Run(
         HostAndPort target,
         IReadOnlyList<SendItem> items,
-        bool classic,
+        bool stopAndWait,
         FastSendOptions options,
         bool json,
         CancellationToken stop
@@ -92,10 +99,10 @@ internal static class SendCommand
         using var port = UdpPort.Open(
             new IPEndPoint(server.AddressFamily == AddressFamily.InterNetwork ? IPAddress.Any : IPAddress.IPv6Any, 0)
         );
-        using var console = new SenderConsole(showClassicOutput: !json);
+        using var console = new SenderConsole(showStopAndWaitOutput: !json);
         using var wakeRegistration = stop.Register(port.InterruptWait);
         var sender = new FileSender(port, server.ToPeer(), target, console, json);
-        sender.Run(items, classic, options, stop);
+        sender.Run(items, stopAndWait, options, stop);
         return 0;
     }
 }

@@ -44,7 +44,7 @@ internal sealed class TransferKey
         }
     }
 
-    public static string Generate() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(GeneratedKeySize));
+    public static string GenerateHexKey() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(GeneratedKeySize));
 
     /// <summary>A key for one use.</summary>
     /// <param name="salt">What makes it like no other: nonces.</param>

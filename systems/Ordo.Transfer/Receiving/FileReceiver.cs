@@ -11,12 +11,12 @@ namespace Ordo.Transfer.Receiving;
 internal sealed class FileReceiver : IDisposable
 {
     /// <summary>How often to look for day-old leftovers of broken transfers, which reads the whole directory.</summary>
-    private static readonly TimeSpan CleanupInterval = TimeSpan.FromHours(1);
+    private static readonly TimeSpan PartialFileCleanupInterval = TimeSpan.FromHours(1);
 
-    private readonly UdpPort _port;
-    private readonly ClassicReceiverHost _classicReceiver;
+    private readonly UdpPort _udpPort;
+    private readonly StopAndWaitReceiverHost _stopAndWaitReceiverHost;
     private readonly FastReceiver? _fastReceiver;
-    private Instant _nextCleanupAt = MonotonicClock.Now + CleanupInterval;
+    private Instant _nextCleanupAt = MonotonicClock.Now + PartialFileCleanupInterval;
     private volatile bool _isStopped;
 
     /// <summary>Makes it; <see cref="Run"/> starts it.</summary>
@@ -26,12 +26,12 @@ internal sealed class FileReceiver : IDisposable
         UdpPort port,
         Inbox inbox,
         IReceiverReporter reporter,
-        ClassicReceiverOptions options,
+        StopAndWaitReceiverOptions options,
         FastReceiver? fast = null
     )
     {
-        (_port, _fastReceiver) = (port, fast);
-        _classicReceiver = new ClassicReceiverHost(port, inbox, reporter, options);
+        (_udpPort, _fastReceiver) = (port, fast);
+        _stopAndWaitReceiverHost = new StopAndWaitReceiverHost(port, inbox, reporter, options);
         reporter.OnReady();
     }
 
@@ -41,10 +41,10 @@ internal sealed class FileReceiver : IDisposable
         while (!_isStopped)
         {
             var deadline = Instant.Min(
-                _classicReceiver.StateMachine.Deadline,
+                _stopAndWaitReceiverHost.StateMachine.Deadline,
                 _fastReceiver?.Deadline ?? Instant.DistantFuture
             );
-            _port.WaitForDatagrams(MonotonicClock.MicrosecondsUntil(Instant.Min(deadline, _nextCleanupAt)));
+            _udpPort.WaitForDatagrams(MonotonicClock.MicrosecondsUntil(Instant.Min(deadline, _nextCleanupAt)));
             Step(MonotonicClock.Now);
         }
     }
@@ -53,60 +53,60 @@ internal sealed class FileReceiver : IDisposable
     public void Stop()
     {
         _isStopped = true;
-        _port.InterruptWait();
+        _udpPort.InterruptWait();
     }
 
     public void Dispose()
     {
         _fastReceiver?.Dispose();
-        _classicReceiver.Dispose();
+        _stopAndWaitReceiverHost.Dispose();
     }
 
     private void Step(Instant now)
     {
-        _classicReceiver.ProcessWriteResults(now);
-        for (int count; !_isStopped && (count = _port.Receive()) > 0; )
+        _stopAndWaitReceiverHost.ProcessWriteResults(now);
+        for (int count; !_isStopped && (count = _udpPort.Receive()) > 0; )
         {
             for (var i = 0; i < count; i++)
             {
                 HandleDatagram(now, i);
             }
 
-            _port.Flush();
+            _udpPort.Flush();
             now = MonotonicClock.Now;
             Tick(now);
         }
 
         Tick(now);
-        _port.Flush();
+        _udpPort.Flush();
     }
 
     private void HandleDatagram(Instant now, int index)
     {
-        var datagram = _port.GetReceivedDatagram(index, out var from);
+        var datagram = _udpPort.GetReceivedDatagram(index, out var from);
         if (!DatagramHeader.IsFastMode(datagram))
         {
-            _classicReceiver.StateMachine.FastSessionCount = _fastReceiver?.EstablishedSessionCount ?? 0;
-            _classicReceiver.StateMachine.HandleDatagram(now, from, datagram);
+            _stopAndWaitReceiverHost.StateMachine.FastSessionCount = _fastReceiver?.EstablishedSessionCount ?? 0;
+            _stopAndWaitReceiverHost.StateMachine.HandleDatagram(now, from, datagram);
         }
         else if (_fastReceiver is not null)
         {
             if (_fastReceiver.HandleDatagram(now, from, datagram))
             {
-                _classicReceiver.StateMachine.HandOffToFastMode(from);
+                _stopAndWaitReceiverHost.StateMachine.HandOffToFastMode(from);
             }
         }
     }
 
     private void Tick(Instant now)
     {
-        _classicReceiver.ProcessWriteResults(now);
-        _classicReceiver.StateMachine.Tick(now);
+        _stopAndWaitReceiverHost.ProcessWriteResults(now);
+        _stopAndWaitReceiverHost.StateMachine.Tick(now);
         _fastReceiver?.Tick(now);
         if (now >= _nextCleanupAt)
         {
-            _nextCleanupAt = now + CleanupInterval;
-            _classicReceiver.RemoveStalePartialFiles();
+            _nextCleanupAt = now + PartialFileCleanupInterval;
+            _stopAndWaitReceiverHost.RemoveStalePartialFiles();
         }
     }
 }

@@ -9,14 +9,19 @@ internal interface IReceiverReporter
     void OnReady();
 
     /// <summary>Something happened in a session of the classic protocol.</summary>
-    void OnClassicEvent(ClassicSessionEvent sessionEvent, Peer from, ClassicStartMessage start, long received);
+    void OnStopAndWaitSessionEvent(
+        StopAndWaitSessionEvent sessionEvent,
+        Peer from,
+        StopAndWaitStartMessage start,
+        long received
+    );
 
     /// <summary>A file stands in the directory.</summary>
     /// <param name="isFastMode">Whether it came in the fast mode.</param>
     void OnFileStored(Peer from, string requestedName, string name, long size, bool isFastMode);
 
     /// <summary>
-    /// A file is given up; of a classic one that was <see cref="FileFailureKind.Interrupted"/>, <see cref="OnClassicEvent"/> tells.
+    /// A file is given up; of a classic one that was <see cref="FileFailureKind.Interrupted"/>, <see cref="OnStopAndWaitSessionEvent"/> tells.
     /// </summary>
     /// <param name="reason">Why in words, as the end of a sentence without its full stop.</param>
     void OnFileFailed(FileFailureKind kind, Peer from, string requestedName, long size, string reason);

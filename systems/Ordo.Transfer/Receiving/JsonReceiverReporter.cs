@@ -15,16 +15,21 @@ internal sealed class JsonReceiverReporter(Action<string> print, Action<string> 
         // Only files have lines.
     }
 
-    public void OnClassicEvent(ClassicSessionEvent sessionEvent, Peer from, ClassicStartMessage start, long received)
+    public void OnStopAndWaitSessionEvent(
+        StopAndWaitSessionEvent sessionEvent,
+        Peer from,
+        StopAndWaitStartMessage start,
+        long received
+    )
     {
         // Whoever begins something else before a byte has come has changed his mind, which is nobody's file.
         if (
-            sessionEvent == ClassicSessionEvent.TimedOut
-            || (sessionEvent == ClassicSessionEvent.Replaced && received > 0)
+            sessionEvent == StopAndWaitSessionEvent.TimedOut
+            || (sessionEvent == StopAndWaitSessionEvent.Replaced && received > 0)
         )
         {
             var reason =
-                sessionEvent == ClassicSessionEvent.TimedOut
+                sessionEvent == StopAndWaitSessionEvent.TimedOut
                     ? "its sender says nothing any more"
                     : "its sender has begun another";
             print(
@@ -32,9 +37,9 @@ internal sealed class JsonReceiverReporter(Action<string> print, Action<string> 
                     new
                     {
                         @event = InterruptedEventName,
-                        name = start.Name,
+                        name = start.FileName,
                         received,
-                        size = start.TotalSize,
+                        size = start.FileSize,
                         from = $"{from.FormatAddress()}:{from.Port}",
                         reason,
                     }

@@ -9,33 +9,38 @@ namespace Ordo.Transfer.Receiving;
 /// <summary>Prints what a receiver tells, in the lines of the published server.</summary>
 internal sealed class TextReceiverReporter(Action<string> print, Action<string> warn) : IReceiverReporter
 {
-    public void OnReady() => print(ClassicServerConsoleText.Ready);
+    public void OnReady() => print(StopAndWaitServerConsoleText.Ready);
 
-    public void OnClassicEvent(ClassicSessionEvent sessionEvent, Peer from, ClassicStartMessage start, long received)
+    public void OnStopAndWaitSessionEvent(
+        StopAndWaitSessionEvent sessionEvent,
+        Peer from,
+        StopAndWaitStartMessage start,
+        long received
+    )
     {
         switch (sessionEvent)
         {
-            case ClassicSessionEvent.Started:
+            case StopAndWaitSessionEvent.Started:
                 Print(
-                    ClassicServerConsoleText.FormatStarted(from),
-                    ClassicServerConsoleText.FormatFileName(start.Name),
-                    ClassicServerConsoleText.FormatTotalSize(start.TotalSize)
+                    StopAndWaitServerConsoleText.FormatStarted(from),
+                    StopAndWaitServerConsoleText.FormatFileName(start.FileName),
+                    StopAndWaitServerConsoleText.FormatTotalSize(start.FileSize)
                 );
                 break;
-            case ClassicSessionEvent.Duplicate:
-                print(ClassicServerConsoleText.DuplicateReceived);
+            case StopAndWaitSessionEvent.DuplicateReceived:
+                print(StopAndWaitServerConsoleText.DuplicateReceived);
                 break;
-            case ClassicSessionEvent.Progress:
-                print(ClassicServerConsoleText.FormatProgress(received, start.TotalSize));
+            case StopAndWaitSessionEvent.Progress:
+                print(StopAndWaitServerConsoleText.FormatProgress(received, start.FileSize));
                 break;
-            case ClassicSessionEvent.TimedOut:
-                print(ClassicServerConsoleText.FormatTimedOut(from));
+            case StopAndWaitSessionEvent.TimedOut:
+                print(StopAndWaitServerConsoleText.FormatTimedOut(from));
                 break;
             default:
                 Warn(
                     string.Create(
                         CultureInfo.InvariantCulture,
-                        $"{from.FormatAddress()}:{from.Port} began anew after {received} of {start.TotalSize} bytes of '{start.Name}', which are dropped."
+                        $"{from.FormatAddress()}:{from.Port} began anew after {received} of {start.FileSize} bytes of '{start.FileName}', which are dropped."
                     )
                 );
                 break;
@@ -57,12 +62,12 @@ internal sealed class TextReceiverReporter(Action<string> print, Action<string> 
         }
         else if (name == requestedName)
         {
-            print(ClassicServerConsoleText.DownloadComplete);
+            print(StopAndWaitServerConsoleText.DownloadComplete);
         }
         else
         {
             Print(
-                ClassicServerConsoleText.DownloadComplete,
+                StopAndWaitServerConsoleText.DownloadComplete,
                 $"'{LineSanitizer.Sanitize(requestedName)}' is there already: the new file is '{LineSanitizer.Sanitize(name)}'."
             );
         }

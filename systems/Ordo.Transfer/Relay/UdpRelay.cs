@@ -24,7 +24,7 @@ internal sealed class UdpRelay : IDisposable
     private static readonly TimeSpan BusyPollDuration = TimeSpan.FromSeconds(2);
 
     private readonly RelayOptions _options;
-    private readonly UdpPort _listenPort;
+    private readonly UdpPort _listenUdpPort;
     private readonly Dictionary<Peer, Client> _clients = [];
     private readonly PriorityQueue<DelayedDatagram, (long DueAt, long Sequence)> _delayedDatagrams = new();
     private readonly SimulatedLink _uplink;
@@ -37,7 +37,7 @@ internal sealed class UdpRelay : IDisposable
     public UdpRelay(RelayOptions options)
     {
         _options = options;
-        _listenPort = UdpPort.Open(options.ListenEndPoint);
+        _listenUdpPort = UdpPort.Open(options.ListenEndPoint);
         (_uplink, _downlink) = (
             new SimulatedLink(options, new SeededRandom(1)),
             new SimulatedLink(options, new SeededRandom(2))
@@ -50,7 +50,7 @@ internal sealed class UdpRelay : IDisposable
         );
     }
 
-    public IPEndPoint LocalEndPoint => _listenPort.LocalEndPoint;
+    public IPEndPoint LocalEndPoint => _listenUdpPort.LocalEndPoint;
 
     public long ForwardedCount { get; private set; }
 
@@ -84,15 +84,15 @@ internal sealed class UdpRelay : IDisposable
     public void Stop()
     {
         _isStopped = true;
-        _listenPort.InterruptWait();
+        _listenUdpPort.InterruptWait();
     }
 
     public void Dispose()
     {
-        _listenPort.Dispose();
+        _listenUdpPort.Dispose();
         foreach (var client in _clients.Values)
         {
-            client.Port.Dispose();
+            client.UdpPort.Dispose();
         }
     }
 
@@ -107,17 +107,17 @@ internal sealed class UdpRelay : IDisposable
         var next = _delayedDatagrams.TryPeek(out _, out var first)
             ? Math.Max(0, first.DueAt - MonotonicClock.Now.Microseconds)
             : long.MaxValue;
-        _listenPort.WaitForDatagrams(_clients.Count == 0 ? -1 : Math.Min(next, poll));
+        _listenUdpPort.WaitForDatagrams(_clients.Count == 0 ? -1 : Math.Min(next, poll));
     }
 
     private int ReceiveFromClients(Instant now)
     {
-        var count = _listenPort.Receive();
+        var count = _listenUdpPort.Receive();
         for (var i = 0; i < count; i++)
         {
-            var datagram = _listenPort.GetReceivedDatagram(i, out var from);
+            var datagram = _listenUdpPort.GetReceivedDatagram(i, out var from);
             var client = GetOrAddClient(from, now);
-            Forward(_uplink, datagram, client.Port, client.Server, now);
+            Forward(_uplink, datagram, client.UdpPort, client.Server, now);
         }
 
         return count;
@@ -125,12 +125,12 @@ internal sealed class UdpRelay : IDisposable
 
     private int ReceiveFromServer(Client client, Instant now)
     {
-        var count = client.Port.Receive();
+        var count = client.UdpPort.Receive();
         for (var i = 0; i < count; i++)
         {
-            var datagram = client.Port.GetReceivedDatagram(i, out var from);
+            var datagram = client.UdpPort.GetReceivedDatagram(i, out var from);
             client.Server = from;
-            Forward(_downlink, datagram, _listenPort, client.Peer, now);
+            Forward(_downlink, datagram, _listenUdpPort, client.Peer, now);
         }
 
         return count;
@@ -163,7 +163,7 @@ internal sealed class UdpRelay : IDisposable
 
         SendDueDatagrams(Instant.DistantFuture);
         _clients.Remove(oldest!.Peer);
-        oldest.Port.Dispose();
+        oldest.UdpPort.Dispose();
     }
 
     private void Forward(SimulatedLink link, ReadOnlySpan<byte> datagram, UdpPort port, Peer to, Instant now)
@@ -195,25 +195,25 @@ internal sealed class UdpRelay : IDisposable
         while (_delayedDatagrams.TryPeek(out var delayed, out var priority) && priority.DueAt <= now.Microseconds)
         {
             _delayedDatagrams.Dequeue();
-            delayed.Bytes.AsSpan(0, delayed.Size).CopyTo(delayed.Port.GetSendBuffer(delayed.Size, delayed.To));
+            delayed.Bytes.AsSpan(0, delayed.Size).CopyTo(delayed.UdpPort.GetSendBuffer(delayed.Size, delayed.To));
             ArrayPool<byte>.Shared.Return(delayed.Bytes);
             ForwardedCount++;
         }
 
-        _listenPort.Flush();
+        _listenUdpPort.Flush();
         foreach (var client in _clients.Values)
         {
-            client.Port.Flush();
+            client.UdpPort.Flush();
         }
     }
 
-    private readonly record struct DelayedDatagram(UdpPort Port, Peer To, byte[] Bytes, int Size);
+    private readonly record struct DelayedDatagram(UdpPort UdpPort, Peer To, byte[] Bytes, int Size);
 
     private sealed class Client(Peer peer, UdpPort port, Peer server)
     {
         public Peer Peer { get; } = peer;
 
-        public UdpPort Port { get; } = port;
+        public UdpPort UdpPort { get; } = port;
 
         public Peer Server { get; set; } = server;
 

@@ -14,20 +14,20 @@ internal sealed class FileSender(UdpPort port, Peer server, HostAndPort address,
     private readonly SendReport _report = new(console, json);
 
     /// <summary>Sends files. It takes the calling thread.</summary>
-    /// <param name="isClassic">Whether to speak only the classic protocol.</param>
+    /// <param name="isStopAndWait">Whether to speak only the classic protocol.</param>
     /// <param name="options">
     /// How to send in the fast mode; with a key nothing is said by the classic protocol, which has none.
     /// </param>
     /// <exception cref="CommandException">
     /// Some could not be sent, or it was ended; what is sent of the others is told.
     /// </exception>
-    public void Run(IReadOnlyList<SendItem> items, bool isClassic, FastSendOptions options, CancellationToken stop)
+    public void Run(IReadOnlyList<SendItem> items, bool isStopAndWait, FastSendOptions options, CancellationToken stop)
     {
         try
         {
-            if (isClassic)
+            if (isStopAndWait)
             {
-                SendClassic(items, stop);
+                SendWithStopAndWait(items, stop);
             }
             else if (options.EncryptionKey is not null)
             {
@@ -54,21 +54,21 @@ internal sealed class FileSender(UdpPort port, Peer server, HostAndPort address,
         _report.ReportErrorsAndThrowIfAny();
     }
 
-    private void SendClassic(IReadOnlyList<SendItem> items, CancellationToken stop)
+    private void SendWithStopAndWait(IReadOnlyList<SendItem> items, CancellationToken stop)
     {
-        if (items.FirstOrDefault(item => item.IsTooLongForClassic) is { } tooLong)
+        if (items.FirstOrDefault(item => item.IsTooLongForStopAndWait) is { } tooLong)
         {
             throw new CommandException(
-                $"'{tooLong.RemoteName}' is too long a name for the classic protocol: give one of at most {SendItem.MaxClassicNameBytes} bytes.",
+                $"'{tooLong.RemoteName}' is too long a name for the classic protocol: give one of at most {SendItem.MaxStopAndWaitNameBytes} bytes.",
                 CommandException.UsageExitCode
             );
         }
 
-        ClassicBatchSender.EnsureUniqueNames(items);
-        var classic = CreateClassicSender();
+        StopAndWaitBatchSender.EnsureUniqueNames(items);
+        var stopAndWait = CreateStopAndWaitBatchSender();
         foreach (var item in items)
         {
-            classic.SendFile(item, supportsFastMode: false, stop);
+            stopAndWait.SendFile(item, supportsFastMode: false, stop);
         }
     }
 
@@ -77,25 +77,25 @@ internal sealed class FileSender(UdpPort port, Peer server, HostAndPort address,
     /// </summary>
     private void SendWithNegotiation(IReadOnlyList<SendItem> items, FastSendOptions options, CancellationToken stop)
     {
-        var classic = CreateClassicSender();
+        var stopAndWait = CreateStopAndWaitBatchSender();
         var next = 0;
-        ClassicSenderAction? outcome = null;
+        StopAndWaitSenderAction? outcome = null;
         while (outcome is null && next < items.Count)
         {
-            outcome = classic.SendFile(items[next++], supportsFastMode: true, stop);
+            outcome = stopAndWait.SendFile(items[next++], supportsFastMode: true, stop);
         }
 
-        if (outcome == ClassicSenderAction.UpgradeToFastMode)
+        if (outcome == StopAndWaitSenderAction.UpgradeToFastMode)
         {
             _report.ClearErrors();
             SendFast(items, options, stop);
             return;
         }
 
-        ClassicBatchSender.EnsureUniqueNames(items);
+        StopAndWaitBatchSender.EnsureUniqueNames(items);
         foreach (var item in items.Skip(next))
         {
-            classic.SendFile(item, supportsFastMode: false, stop);
+            stopAndWait.SendFile(item, supportsFastMode: false, stop);
         }
     }
 
@@ -110,9 +110,9 @@ internal sealed class FileSender(UdpPort port, Peer server, HostAndPort address,
         finally
         {
             console.ClearProgress();
-            _report.ReportFastResults(items, loop.Results, startedAt);
+            _report.ReportFastModeResults(items, loop.Results, startedAt);
         }
     }
 
-    private ClassicBatchSender CreateClassicSender() => new(port, server, address, console, _report);
+    private StopAndWaitBatchSender CreateStopAndWaitBatchSender() => new(port, server, address, console, _report);
 }

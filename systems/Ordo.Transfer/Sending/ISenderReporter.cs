@@ -4,7 +4,7 @@ namespace Ordo.Transfer.Sending;
 internal interface ISenderReporter
 {
     /// <summary>A line of the published client.</summary>
-    void WriteClassicStatusLine(string line);
+    void WriteStopAndWaitStatusLine(string line);
 
     void ReportProgress(string name, long ackedBytes, long size);
 }

@@ -14,16 +14,17 @@ internal sealed record SendItem(string LocalPath, string RemoteName, bool IsFrom
     /// <summary>
     /// The longest name of the classic protocol, in bytes: two of the longest numbers leave so much room in a start.
     /// </summary>
-    public const int MaxClassicNameBytes = ClassicCodec.MaxHeaderSize - ClassicCodec.MaxAckSize;
+    public const int MaxStopAndWaitNameBytes = StopAndWaitCodec.MaxStartMessageSize - StopAndWaitCodec.MaxAckSize;
 
     /// <summary>Whether the name the user wrote is too long for the classic protocol.</summary>
-    public bool IsTooLongForClassic => !IsFromFolder && Encoding.UTF8.GetByteCount(RemoteName) > MaxClassicNameBytes;
+    public bool IsTooLongForStopAndWait =>
+        !IsFromFolder && Encoding.UTF8.GetByteCount(RemoteName) > MaxStopAndWaitNameBytes;
 
     /// <summary>
     /// Its name in the classic protocol, which knows no folders: the last component of one from a folder, or too long.
     /// </summary>
-    public string ClassicName =>
-        IsFromFolder || IsTooLongForClassic
+    public string StopAndWaitRemoteName =>
+        IsFromFolder || IsTooLongForStopAndWait
             ? RemoteName[(RemoteName.AsSpan().LastIndexOfAny(FileNameValidator.Separators) + 1)..]
             : RemoteName;
 }

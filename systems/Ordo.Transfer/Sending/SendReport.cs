@@ -21,17 +21,17 @@ internal sealed class SendReport(SenderConsole console, bool json)
     public void ClearErrors() => _errors.Clear();
 
     /// <summary>A file has arrived by the classic protocol, whose lines have told people so.</summary>
-    public void ReportClassicStored(SendItem item, long size, Instant startedAt)
+    public void ReportStopAndWaitFileStored(SendItem item, long size, Instant startedAt)
     {
         _storedItems.Add(item);
         if (json)
         {
-            PrintJsonResult(item, item.ClassicName, size, startedAt, "classic");
+            PrintJsonResult(item, item.StopAndWaitRemoteName, size, startedAt, "classic");
         }
     }
 
     /// <summary>Tells of every file of a session of the fast mode that is settled.</summary>
-    public void ReportFastResults(IReadOnlyList<SendItem> items, SendResults results, Instant startedAt)
+    public void ReportFastModeResults(IReadOnlyList<SendItem> items, SendResults results, Instant startedAt)
     {
         for (var i = 0; i < items.Count; i++)
         {
@@ -41,7 +41,7 @@ internal sealed class SendReport(SenderConsole console, bool json)
             }
             else if (results.GetStoredName(i) is { } name)
             {
-                ReportFastStored(items[i], NormalizeSeparators(name), results.GetFileSize(i), startedAt);
+                ReportFastModeFileStored(items[i], NormalizeSeparators(name), results.GetFileSize(i), startedAt);
             }
             else if (results.HasSessionEnded)
             {
@@ -81,7 +81,7 @@ internal sealed class SendReport(SenderConsole console, bool json)
         }
     }
 
-    private void ReportFastStored(SendItem item, string name, long size, Instant startedAt)
+    private void ReportFastModeFileStored(SendItem item, string name, long size, Instant startedAt)
     {
         _storedItems.Add(item);
         if (json)

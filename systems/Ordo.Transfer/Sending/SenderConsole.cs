@@ -6,9 +6,11 @@ namespace Ordo.Transfer.Sending;
 /// <summary>
 /// Prints the published client's lines and the results on standard output, and progress on a terminal's standard error.
 /// </summary>
-/// <param name="showClassicOutput">Whether those lines are printed.</param>
+/// <param name="showStopAndWaitOutput">Whether those lines are printed.</param>
 /// <param name="output">Stands for standard output when there is one.</param>
-internal sealed class SenderConsole(bool showClassicOutput, TextWriter? output = null) : ISenderReporter, IDisposable
+internal sealed class SenderConsole(bool showStopAndWaitOutput, TextWriter? output = null)
+    : ISenderReporter,
+        IDisposable
 {
     private static readonly TimeSpan RedrawInterval = TimeSpan.FromSeconds(0.1);
 
@@ -19,9 +21,9 @@ internal sealed class SenderConsole(bool showClassicOutput, TextWriter? output =
     private Instant _nextDrawAt = Instant.DistantPast;
     private bool _isProgressVisible;
 
-    public void WriteClassicStatusLine(string line)
+    public void WriteStopAndWaitStatusLine(string line)
     {
-        if (showClassicOutput)
+        if (showStopAndWaitOutput)
         {
             WriteLine(line);
         }

@@ -186,11 +186,11 @@ internal sealed class BackgroundFileWriter : IDisposable
     }
 
     private bool HasCapacityFor(WriteRequest request) =>
-        Interlocked.Read(ref _queuedBytes) + request.Size <= MaxQueuedBytes;
+        Interlocked.Read(ref _queuedBytes) + request.QueuedSize <= MaxQueuedBytes;
 
     private void Enqueue(WriteRequest request)
     {
-        Interlocked.Add(ref _queuedBytes, request.Size);
+        Interlocked.Add(ref _queuedBytes, request.QueuedSize);
         _requests.Add(request);
     }
 
@@ -201,7 +201,7 @@ internal sealed class BackgroundFileWriter : IDisposable
             ArrayPool<byte>.Shared.Return(request.Bytes);
         }
 
-        Interlocked.Add(ref _queuedBytes, -request.Size);
+        Interlocked.Add(ref _queuedBytes, -request.QueuedSize);
     }
 
     private static void DiscardFile(Dictionary<long, PendingFile> files, long sessionId)
@@ -221,7 +221,7 @@ internal sealed class BackgroundFileWriter : IDisposable
     )
     {
         /// <summary>What it counts against <see cref="MaxQueuedBytes"/>.</summary>
-        public int Size => RequestOverhead + Length + ((Name?.Length ?? 0) * sizeof(char));
+        public int QueuedSize => RequestOverhead + Length + ((Name?.Length ?? 0) * sizeof(char));
     }
 
     private sealed class PendingFile(string name)

@@ -6,7 +6,7 @@ namespace Ordo.Transfer.Storage;
 /// <summary>What the system knows of a file beside its size and times.</summary>
 /// <param name="IsRegularFile">Whether it is a file of bytes: no pipe, device, socket or directory.</param>
 /// <param name="Inode">Its number there: two names with one number are one file.</param>
-internal readonly partial record struct FileStatus(bool IsRegularFile, ulong Device, ulong Inode)
+internal readonly partial record struct FileStatus(bool IsRegularFile, ulong DeviceId, ulong Inode)
 {
     /// <summary>AT_FDCWD: a path that is not absolute begins at the current directory.</summary>
     private const int AtFdCwd = -100;

@@ -20,7 +20,7 @@ internal sealed class Inbox
     private Inbox(InboxOptions options)
     {
         _options = options with { Directory = Path.GetFullPath(options.Directory) };
-        DiskSpace = new DiskSpaceTracker(_options);
+        DiskSpaceTracker = new DiskSpaceTracker(_options);
     }
 
     public string Directory => _options.Directory;
@@ -46,14 +46,14 @@ internal sealed class Inbox
 
     public bool AllowHiddenFiles => _options.AllowHiddenFiles;
 
-    public DiskSpaceTracker DiskSpace { get; }
+    public DiskSpaceTracker DiskSpaceTracker { get; }
 
     /// <summary>Sets room aside for a file, until <see cref="ReleaseDiskSpace"/>.</summary>
     /// <param name="error">Why there is none, as the end of a sentence for whoever runs the receiver.</param>
     public bool TryReserveDiskSpace(long size, out string error) =>
-        DiskSpace.TryReserve(size, existingBytes: 0, out error, out _);
+        DiskSpaceTracker.TryReserve(size, existingBytes: 0, out error, out _);
 
-    public void ReleaseDiskSpace(long size) => DiskSpace.AdjustReservation(size, 0);
+    public void ReleaseDiskSpace(long size) => DiskSpaceTracker.AdjustReservation(size, 0);
 
     /// <summary>Where a partial file lies.</summary>
     /// <param name="name">The name that it is to get, or its last component.</param>
@@ -109,7 +109,7 @@ internal sealed class Inbox
             }
         }
 
-        if (components.Length > 1 && FileStatus.FromPath(folder)?.Device != FileStatus.FromPath(Directory)?.Device)
+        if (components.Length > 1 && FileStatus.FromPath(folder)?.DeviceId != FileStatus.FromPath(Directory)?.DeviceId)
         {
             throw AtomicRename.CreateCrossDeviceException(folder);
         }

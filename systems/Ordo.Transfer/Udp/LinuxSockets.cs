@@ -129,7 +129,7 @@ internal static unsafe partial class LinuxSockets
         public nuint ControlSize;
         public int Flags;
         private readonly uint _headerPadding;
-        public uint Size;
+        public uint TransferredBytes;
         private readonly uint _messagePadding;
     }
 

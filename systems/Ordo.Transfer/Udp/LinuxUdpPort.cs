@@ -31,13 +31,13 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
     /// <summary>How long to wait for room in the system's send buffer, before what is left counts as lost.</summary>
     private const int SendWaitMicroseconds = 20_000;
 
-    private readonly int _socket;
+    private readonly int _socketFd;
     private readonly SafeFileHandle _eventFd;
     private readonly ushort _addressFamily;
     private readonly MessageBatch _sendBatch = new();
     private readonly MessageBatch _receiveBatch = new();
     private readonly (int Start, int Size, Peer To)[] _queuedDatagrams = new (int, int, Peer)[MaxDatagramsPerBatch];
-    private readonly (int Start, int Size, int Message)[] _receivedDatagrams = new (int, int, int)[
+    private readonly (int Start, int Size, int MessageIndex)[] _receivedDatagrams = new (int, int, int)[
         MaxDatagramsPerBatch
     ];
     private bool _supportsSegmentationOffload = true;
@@ -47,7 +47,7 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
     public LinuxUdpPort(Socket socket)
         : base(socket)
     {
-        _socket = (int)socket.Handle;
+        _socketFd = (int)socket.Handle;
         _addressFamily = LocalEndPoint.AddressFamily == AddressFamily.InterNetwork ? AfInet : AfInet6;
         _eventFd = CreateEventFd(0, EventFdFlags);
         if (_eventFd.IsInvalid)
@@ -57,7 +57,7 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
 
         // A system that does not know it gives the datagrams one by one.
         var enabled = 1;
-        _ = SetSocketOption(_socket, SolUdp, UdpGro, &enabled, sizeof(int));
+        _ = SetSocketOption(_socketFd, SolUdp, UdpGro, &enabled, sizeof(int));
     }
 
     public override void DisableFragmentation()
@@ -66,14 +66,14 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
         if (_addressFamily == AfInet6)
         {
             var discover = Ipv6PmtuDiscDo;
-            _ = SetSocketOption(_socket, IpProtoIpv6, Ipv6MtuDiscover, &discover, sizeof(int));
+            _ = SetSocketOption(_socketFd, IpProtoIpv6, Ipv6MtuDiscover, &discover, sizeof(int));
         }
     }
 
     public override void WaitForDatagrams(long microseconds)
     {
         var entries = stackalloc PollFd[2];
-        entries[0] = new PollFd { Descriptor = _socket, Events = PollIn };
+        entries[0] = new PollFd { Descriptor = _socketFd, Events = PollIn };
         entries[1] = new PollFd { Descriptor = (int)_eventFd.DangerousGetHandle(), Events = PollIn };
         if (Poll(entries, 2, microseconds) > 0 && entries[1].ReturnedEvents != 0)
         {
@@ -98,8 +98,8 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
         }
 
         var count = LinuxSockets.ReceiveMessages(
-            _socket,
-            _receiveBatch.Messages,
+            _socketFd,
+            _receiveBatch.MessageHeaders,
             MaxMessagesPerBatch,
             MsgDontWait,
             null
@@ -117,7 +117,7 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
     {
         var (start, size, message) = _receivedDatagrams[index];
         from = ReadSocketAddress(new ReadOnlySpan<byte>(_receiveBatch.GetAddress(message), AddressBufferSize));
-        return new ReadOnlySpan<byte>(_receiveBatch.Bytes + start, size);
+        return new ReadOnlySpan<byte>(_receiveBatch.DataBuffer + start, size);
     }
 
     public override Span<byte> GetSendBuffer(int size, Peer to)
@@ -131,7 +131,7 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
         var start = _queuedBytes;
         _queuedDatagrams[_queuedCount++] = (start, size, to);
         _queuedBytes += size;
-        return new Span<byte>(_sendBatch.Bytes + start, size);
+        return new Span<byte>(_sendBatch.DataBuffer + start, size);
     }
 
     public override void Flush()
@@ -168,9 +168,9 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
     /// <returns>How many there are now.</returns>
     private int SplitMessage(int message, int count)
     {
-        var header = _receiveBatch.Messages + message;
+        var header = _receiveBatch.MessageHeaders + message;
         var control = _receiveBatch.GetControlMessage(message);
-        var size = (int)header->Size;
+        var size = (int)header->TransferredBytes;
         var isCoalesced =
             header->ControlSize >= (nuint)(sizeof(ControlMessage) - sizeof(int))
             && control->Level == SolUdp
@@ -200,7 +200,7 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
             ends[messages] = next = CoalesceDatagrams(messages, next);
         }
 
-        var sent = LinuxSockets.SendMessages(_socket, _sendBatch.Messages, (uint)messages, MsgDontWait);
+        var sent = LinuxSockets.SendMessages(_socketFd, _sendBatch.MessageHeaders, (uint)messages, MsgDontWait);
         return sent > 0 ? ends[sent - 1] : HandleSendError(Marshal.GetLastPInvokeError(), first, ends[0]);
     }
 
@@ -212,7 +212,7 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
             case InterruptedErrno:
                 return first;
             case WouldBlockErrno:
-                var entry = new PollFd { Descriptor = _socket, Events = PollOut };
+                var entry = new PollFd { Descriptor = _socketFd, Events = PollOut };
                 return Poll(&entry, 1, SendWaitMicroseconds) > 0 ? first : _queuedCount;
             case IoErrno or InvalidArgumentErrno when end - first > 1:
                 _supportsSegmentationOffload = false;
@@ -315,16 +315,16 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
 
         public MessageBatch()
         {
-            _ioVectors = (IoVector*)(Messages + MaxMessagesPerBatch);
+            _ioVectors = (IoVector*)(MessageHeaders + MaxMessagesPerBatch);
             _controlMessages = (ControlMessage*)(_ioVectors + MaxMessagesPerBatch);
             _addresses = (byte*)(_controlMessages + MaxMessagesPerBatch);
-            Bytes = _addresses + (AddressBufferSize * MaxMessagesPerBatch);
+            DataBuffer = _addresses + (AddressBufferSize * MaxMessagesPerBatch);
         }
 
-        public MessageHeader* Messages => (MessageHeader*)_memory;
+        public MessageHeader* MessageHeaders => (MessageHeader*)_memory;
 
         /// <summary>The bytes of all messages.</summary>
-        public byte* Bytes { get; }
+        public byte* DataBuffer { get; }
 
         public ControlMessage* GetControlMessage(int index) => _controlMessages + index;
 
@@ -333,15 +333,15 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
         /// <summary>Points a header to its bytes.</summary>
         public MessageHeader* PrepareHeader(int index, int start, int size)
         {
-            _ioVectors[index] = new IoVector { Base = Bytes + start, Size = (nuint)size };
-            Messages[index] = new MessageHeader
+            _ioVectors[index] = new IoVector { Base = DataBuffer + start, Size = (nuint)size };
+            MessageHeaders[index] = new MessageHeader
             {
                 Address = GetAddress(index),
                 IoVectors = _ioVectors + index,
                 IoVectorCount = 1,
                 Control = (byte*)GetControlMessage(index),
             };
-            return Messages + index;
+            return MessageHeaders + index;
         }
 
         public void Free() => NativeMemory.Free(_memory);

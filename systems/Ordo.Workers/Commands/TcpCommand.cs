@@ -14,7 +14,7 @@ internal static class TcpCommand
     public static CliCommand Create()
     {
         var port = CliOptions.PortArgument("Where to listen.");
-        var workers = CliOptions.NumberOption(
+        var workers = CliOptions.IntegerOption(
             "--workers",
             $"How many threads, each of which serves one client at a time. Default {PrimeServerOptions.DefaultWorkers}.",
             PrimeServerOptions.MinWorkers,
@@ -65,7 +65,9 @@ internal static class TcpCommand
         using var shutdown = new ShutdownSignals();
         await using var printer = new LinePrinter(output);
         using var server = Listen(options, printer.Print);
-        StandardError.WriteLine($"the prime server with {options.WorkerCount} workers listens on {server.Address}.");
+        StandardError.WriteLine(
+            $"the prime server with {options.WorkerCount} workers listens on {server.LocalEndPoint}."
+        );
         server.Run(shutdown.Token);
         return 0;
     }
@@ -82,11 +84,12 @@ internal static class TcpCommand
                 failure.SocketErrorCode switch
                 {
                     SocketError.AddressAlreadyInUse =>
-                        $"{options.Address} is taken: stop what listens there, or choose another port.",
-                    SocketError.AccessDenied => $"{options.Address} is not for everybody: choose a port from 1024.",
+                        $"{options.ListenEndPoint} is taken: stop what listens there, or choose another port.",
+                    SocketError.AccessDenied =>
+                        $"{options.ListenEndPoint} is not for everybody: choose a port from 1024.",
                     SocketError.AddressNotAvailable =>
-                        $"{options.Address.Address} is no address of this machine: choose another --host.",
-                    _ => $"{options.Address}: {failure.Message}.",
+                        $"{options.ListenEndPoint.Address} is no address of this machine: choose another --host.",
+                    _ => $"{options.ListenEndPoint}: {failure.Message}.",
                 }
             );
         }

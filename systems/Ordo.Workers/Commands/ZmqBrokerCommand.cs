@@ -35,7 +35,7 @@ internal static class ZmqBrokerCommand
         command.SetAction(
             (parseResult, _) =>
                 RunAsync(
-                    new BrokerPorts(
+                    new BrokerEndpoints(
                         $"{parseResult.GetRequiredValue(host)}",
                         parseResult.GetRequiredValue(clientInputs),
                         parseResult.GetRequiredValue(clientOutputs),
@@ -48,7 +48,7 @@ internal static class ZmqBrokerCommand
         return command;
     }
 
-    private static async Task<int> RunAsync(BrokerPorts ports, bool echoAll)
+    private static async Task<int> RunAsync(BrokerEndpoints ports, bool echoAll)
     {
         if (
             new HashSet<int>([

@@ -14,7 +14,7 @@ internal sealed class GrpcServer : IAsyncDisposable
 
     private GrpcServer(KestrelHost host) => _host = host;
 
-    public int Port => _host.Port;
+    public int Port => _host.FirstHttpPort;
 
     /// <summary>Listens.</summary>
     /// <param name="address">Where; port 0 is any that is free.</param>

@@ -55,7 +55,7 @@ internal static class PrimeClient
             output.WriteLine($"Connected to {PythonAddressFormatter.Format(server.Host, server.Port)}");
             foreach (var number in numbers)
             {
-                var response = QueryNumber(socket, number);
+                var response = QueryPrimality(socket, number);
                 output.WriteLine(
                     response.StartsWith($"{number} ", StringComparison.Ordinal) ? response : $"{number} {response}"
                 );
@@ -92,7 +92,7 @@ internal static class PrimeClient
     }
 
     /// <summary>Asks about a number and gives whatever is answered, which has no end mark.</summary>
-    private static string QueryNumber(Socket socket, long number)
+    private static string QueryPrimality(Socket socket, long number)
     {
         socket.Send(Encoding.ASCII.GetBytes($"{number}"));
         var buffer = new byte[MaxResponseBytes];

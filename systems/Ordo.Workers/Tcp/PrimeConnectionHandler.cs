@@ -49,7 +49,7 @@ internal sealed class PrimeConnectionHandler(Socket client, IRequestFraming fram
             return false;
         }
 
-        framing.Receive(_receiveBuffer.AsSpan(0, length), Now);
+        framing.AppendBytes(_receiveBuffer.AsSpan(0, length), Now);
         return true;
     }
 

@@ -51,17 +51,17 @@ internal sealed class PrimeServer : IDisposable
         _listener = listener;
     }
 
-    public IPEndPoint Address => (IPEndPoint)_listener.LocalEndPoint!;
+    public IPEndPoint LocalEndPoint => (IPEndPoint)_listener.LocalEndPoint!;
 
     /// <summary>Begins to listen; nobody is answered before <see cref="Run"/>.</summary>
     /// <param name="print">Takes the lines of its console; must not block.</param>
     /// <exception cref="SocketException">The address is taken, or none of this machine.</exception>
     public static PrimeServer Listen(PrimeServerOptions options, Action<string> print)
     {
-        var listener = new Socket(options.Address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        var listener = new Socket(options.ListenEndPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            listener.Bind(options.Address);
+            listener.Bind(options.ListenEndPoint);
             listener.Listen(ListenBacklog);
             return new PrimeServer(options, print, listener);
         }
@@ -111,7 +111,7 @@ internal sealed class PrimeServer : IDisposable
     /// </summary>
     private void WarmUp()
     {
-        using var socket = new Socket(_options.Address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        using var socket = new Socket(_options.ListenEndPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         ConfigureSocket(socket);
         foreach (var request in (PrimeRequest[])[new PrimeRequest(long.MaxValue), PrimeRequest.Invalid])
         {

@@ -4,8 +4,8 @@ using Ordo.Workers.Core.Framing;
 namespace Ordo.Workers.Tcp;
 
 /// <summary>What a prime server is told at its start.</summary>
-/// <param name="Address">Where to listen; port 0 is a free one.</param>
-internal sealed record PrimeServerOptions(IPEndPoint Address)
+/// <param name="ListenEndPoint">Where to listen; port 0 is a free one.</param>
+internal sealed record PrimeServerOptions(IPEndPoint ListenEndPoint)
 {
     /// <summary>The original has three.</summary>
     public const int DefaultWorkers = 3;

@@ -16,7 +16,7 @@ internal sealed class BrokerClient : IDisposable
     private static readonly TimeSpan SubscriptionPropagationDelay = TimeSpan.FromMilliseconds(300);
 
     /// <summary>How long texts may still come after the input's end and the last acknowledgement.</summary>
-    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan BroadcastDrainTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// How long a silent broker is waited for after the input's end: a restart takes a second or two.
@@ -63,12 +63,13 @@ internal sealed class BrokerClient : IDisposable
 
     private Instant ExitDeadline =>
         _hasInputEnded
-            ? _lastActivityAt + (_unacknowledgedLine is null && _inputReader.IsEmpty ? DrainTimeout : FinalAckTimeout)
+            ? _lastActivityAt
+                + (_unacknowledgedLine is null && _inputReader.IsEmpty ? BroadcastDrainTimeout : FinalAckTimeout)
             : Instant.DistantFuture;
 
     /// <summary>When what waits is to be sent; never, while its socket is to say when there is room.</summary>
     private Instant NextSendTime =>
-        (_unacknowledgedLine is null && _inputReader.IsEmpty) || _requestConnection.PollSource.HasPendingSend
+        (_unacknowledgedLine is null && _inputReader.IsEmpty) || _requestConnection.PollSource.IsWaitingToSend
             ? Instant.DistantFuture
             : GetEarliestSendTime() ?? Instant.DistantFuture;
 
@@ -125,7 +126,7 @@ internal sealed class BrokerClient : IDisposable
     {
         _subscriberConnection.Tick();
         _requestConnection.Tick();
-        _requestConnection.PollSource.HasPendingSend = false;
+        _requestConnection.PollSource.IsWaitingToSend = false;
         if (_inputReader.LineCount != _observedLineCount)
         {
             _observedLineCount = _inputReader.LineCount;
@@ -141,7 +142,7 @@ internal sealed class BrokerClient : IDisposable
                 [],
                 line,
             ]);
-            _requestConnection.PollSource.HasPendingSend = !isSent;
+            _requestConnection.PollSource.IsWaitingToSend = !isSent;
             _lastSendConnectionStartedAt = isSent ? _requestConnection.ConnectedSince : null;
             _lastActivityAt = _loop.Now;
         }

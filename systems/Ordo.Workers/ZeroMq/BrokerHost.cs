@@ -5,7 +5,7 @@ using Ordo.Workers.Core.Broker;
 namespace Ordo.Workers.ZeroMq;
 
 /// <summary>Where a broker listens.</summary>
-internal sealed record BrokerPorts(
+internal sealed record BrokerEndpoints(
     string Host,
     int ClientInputPort,
     int ClientOutputPort,
@@ -29,7 +29,7 @@ internal sealed class BrokerHost : IDisposable
     /// <param name="echoAll">Whether clients are shown the requests, too.</param>
     /// <param name="print">Takes the lines of the console; it must not wait.</param>
     /// <exception cref="CommandException">A port cannot be listened on.</exception>
-    public BrokerHost(BrokerPorts ports, bool echoAll, Action<string> print, TimeProvider time)
+    public BrokerHost(BrokerEndpoints ports, bool echoAll, Action<string> print, TimeProvider time)
     {
         _loop = new ZmqEventLoop(time);
         _print = print;

@@ -43,7 +43,7 @@ internal sealed class ZmqConnection : IDisposable
         (_loop, _endpoint, _createSocket, _log) = (loop, endpoint, createSocket, log);
         _disconnectWarningAt = loop.Now + DisconnectWarningDelay;
         var socket = Connect(out _monitor);
-        _monitorSource = loop.AddSocket(_monitor.Socket, HandleMonitorEvent); // Before the messages: an answer comes over a connection that stands.
+        _monitorSource = loop.AddSocket(_monitor.EventSocket, HandleMonitorEvent); // Before the messages: an answer comes over a connection that stands.
         PollSource = loop.AddSocket(socket, onMessage);
     }
 
@@ -93,7 +93,7 @@ internal sealed class ZmqConnection : IDisposable
 
         Dispose();
         PollSource.Socket = Connect(out _monitor);
-        _monitorSource.Socket = _monitor.Socket;
+        _monitorSource.Socket = _monitor.EventSocket;
     }
 
     private ZmqSocket Connect(out ZmqSocketMonitor monitor)

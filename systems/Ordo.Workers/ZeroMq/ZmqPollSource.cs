@@ -12,8 +12,8 @@ internal sealed class ZmqPollSource(ZmqSocket socket, Action<byte[][]> onMessage
     public bool IsPaused { get; set; }
 
     /// <summary>Whether the loop is to turn when something can be sent.</summary>
-    public bool HasPendingSend { get; set; }
+    public bool IsWaitingToSend { get; set; }
 
     public ZmqPollItem ToPollItem() =>
-        Socket.ToPollItem((short)((IsPaused ? 0 : ZmqPollItem.PollIn) | (HasPendingSend ? ZmqPollItem.PollOut : 0)));
+        Socket.ToPollItem((short)((IsPaused ? 0 : ZmqPollItem.PollIn) | (IsWaitingToSend ? ZmqPollItem.PollOut : 0)));
 }

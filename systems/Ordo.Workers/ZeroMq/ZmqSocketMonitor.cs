@@ -16,11 +16,11 @@ internal sealed class ZmqSocketMonitor : IDisposable
         var endpoint = $"inproc://watch-{Guid.NewGuid():N}";
         _monitoredSocket = monitoredSocket;
         monitoredSocket.StartMonitor(endpoint, DisconnectedEvent | HandshakeSucceededEvent);
-        Socket = new ZmqSocket(context, ZmqSocketType.Pair);
-        Socket.Connect(endpoint);
+        EventSocket = new ZmqSocket(context, ZmqSocketType.Pair);
+        EventSocket.Connect(endpoint);
     }
 
-    public ZmqSocket Socket { get; }
+    public ZmqSocket EventSocket { get; }
 
     /// <summary>What a message of it says: whether the connection stands from now on, or broke.</summary>
     public static bool IsConnectedEvent(byte[][] message) =>
@@ -29,6 +29,6 @@ internal sealed class ZmqSocketMonitor : IDisposable
     public void Dispose()
     {
         _monitoredSocket.StopMonitor(); // First, so that nothing is told to a socket that is closed.
-        Socket.Dispose();
+        EventSocket.Dispose();
     }
 }

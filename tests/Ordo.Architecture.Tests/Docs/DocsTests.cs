@@ -18,7 +18,7 @@ public sealed class DocsTests
         .. Repository.EnumerateFiles(["docs", "src", "systems", "tests", "tools"], "*.md"),
     ];
 
-    private static IEnumerable<string> DocumentedCommands =>
+    private static IEnumerable<string> DocumentedShellCommands =>
         Repository
             .EnumerateFiles(["docs/migration", "systems"], "*.md")
             .Concat(["README.md", "CONTRIBUTING.md", "docs/BENCHMARKS.md", "docs/CLI.md"])
@@ -29,7 +29,7 @@ public sealed class DocsTests
     {
         var listed = MarkdownParser.GetCommandNamesFromHelp(await GetCliHelpAsync());
         Assert.NotEmpty(listed);
-        var documented = MarkdownParser.GetOrdoCommandNames(DocumentedCommands).ToList();
+        var documented = MarkdownParser.GetOrdoCommandNames(DocumentedShellCommands).ToList();
         Assert.NotEmpty(documented);
         Assert.Empty(documented.Except(listed));
     }

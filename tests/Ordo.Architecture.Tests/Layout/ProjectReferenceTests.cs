@@ -25,14 +25,14 @@ public sealed class ProjectReferenceTests
         ["Ordo.CommandLine"] = ["Ordo.Primitives"],
     };
 
-    private static IEnumerable<string> GetAllowedReferences(Project project) =>
+    private static IEnumerable<string> GetAllowedReferences(ProjectFile project) =>
         project.TopLevelDirectory switch
         {
             "src" when project.Name == "Ordo.Cli" =>
             [
                 .. AllowedLibraryReferences.Keys,
                 "Ordo.Systems",
-                .. Project.ReferenceSystemProjects.Select(system => system.Name),
+                .. ProjectFile.ReferenceSystemProjects.Select(system => system.Name),
             ],
             "src" => AllowedLibraryReferences.GetValueOrDefault(project.Name, []),
             "systems" =>
@@ -48,7 +48,7 @@ public sealed class ProjectReferenceTests
             "tools" when project.Name is "Ordo.Simulation" or "Ordo.Lab" => [.. CoreProjects, "Ordo.Simulation"],
             "samples" or "docs" => ["Ordo.Client", "Ordo.Server"],
             // Tests and the other tools may use anything except another test project.
-            _ => Project
+            _ => ProjectFile
                 .All.Select(other => other.Name)
                 .Where(name => !name.EndsWith(".Tests", StringComparison.Ordinal)),
         };
@@ -56,8 +56,8 @@ public sealed class ProjectReferenceTests
     [Fact]
     public void Every_project_reference_is_allowed()
     {
-        Assert.NotEmpty(Project.All.SelectMany(project => project.ProjectReferences));
-        Assert.Empty(Project.All.SelectMany(FindForbiddenReferences));
+        Assert.NotEmpty(ProjectFile.All.SelectMany(project => project.ReferencedProjectNames));
+        Assert.Empty(ProjectFile.All.SelectMany(FindForbiddenReferences));
     }
 
     [Theory]
@@ -69,14 +69,19 @@ public sealed class ProjectReferenceTests
     [InlineData("tests/Ordo.Server.Tests/Ordo.Server.Tests.csproj", "Ordo.Core.Tests")]
     public void Detects_a_forbidden_reference(string path, string reference)
     {
-        var project = new Project(path, IsPure: false, ProjectReferences: [reference], RuntimeDependencies: []);
+        var project = new ProjectFile(
+            path,
+            IsPure: false,
+            ReferencedProjectNames: [reference],
+            RuntimeDependencies: []
+        );
         Assert.Single(FindForbiddenReferences(project));
     }
 
     [Fact]
     public void Pure_projects_are_marked_and_have_no_runtime_dependencies()
     {
-        var marked = Project.All.Where(project => project.IsPure).ToList();
+        var marked = ProjectFile.All.Where(project => project.IsPure).ToList();
         Assert.Equal(PureProjects, marked.Select(project => project.Name));
         Assert.Empty(marked.SelectMany(project => project.RuntimeDependencies));
     }
@@ -84,7 +89,7 @@ public sealed class ProjectReferenceTests
     [Fact]
     public void Only_the_packages_that_users_need_are_published()
     {
-        var published = Project.All.Where(project =>
+        var published = ProjectFile.All.Where(project =>
             XDocument
                 .Load(Repository.GetFullPath(project.Path))
                 .Descendants("IsPackable")
@@ -102,11 +107,11 @@ public sealed class ProjectReferenceTests
     {
         var solution = XDocument.Load(Repository.GetFullPath("Ordo.slnx"));
         var listed = solution.Descendants("Project").Select(project => project.Attribute("Path")!.Value);
-        Assert.Equal(Project.All.Select(project => project.Path), listed.Order(StringComparer.Ordinal));
+        Assert.Equal(ProjectFile.All.Select(project => project.Path), listed.Order(StringComparer.Ordinal));
     }
 
-    private static IEnumerable<string> FindForbiddenReferences(Project project) =>
+    private static IEnumerable<string> FindForbiddenReferences(ProjectFile project) =>
         project
-            .ProjectReferences.Except(GetAllowedReferences(project))
+            .ReferencedProjectNames.Except(GetAllowedReferences(project))
             .Select(name => $"{project.Name} must not reference {name}.");
 }

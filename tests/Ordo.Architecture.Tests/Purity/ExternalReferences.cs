@@ -7,13 +7,13 @@ namespace Ordo.Architecture.Tests.Purity;
 /// What a built assembly takes from other assemblies, read from its metadata. A signature that only names a type
 /// counts: an interface that mentions a task has a task in it.
 /// </summary>
-/// <param name="Assemblies">Names of the assemblies it references.</param>
-/// <param name="Types">Full names of the types it references.</param>
-/// <param name="Members">Full names of the members it references.</param>
+/// <param name="AssemblyNames">Names of the assemblies it references.</param>
+/// <param name="TypeNames">Full names of the types it references.</param>
+/// <param name="MemberNames">Full names of the members it references.</param>
 internal sealed record ExternalReferences(
-    IReadOnlyList<string> Assemblies,
-    IReadOnlyList<string> Types,
-    IReadOnlyList<string> Members
+    IReadOnlyList<string> AssemblyNames,
+    IReadOnlyList<string> TypeNames,
+    IReadOnlyList<string> MemberNames
 )
 {
     /// <summary>Reads the assembly of <paramref name="project"/>, as it was built together with these tests.</summary>

@@ -19,25 +19,25 @@ internal sealed class ILReferenceScanner
 
     private const byte TwoByteOpCodePrefix = 0xFE;
 
-    private static readonly Dictionary<int, OperandType> OperandTypes = typeof(OpCodes)
+    private static readonly Dictionary<int, OperandType> OperandTypesByOpCode = typeof(OpCodes)
         .GetFields()
         .Select(field => (OpCode)field.GetValue(null)!)
         .ToDictionary(code => code.Value & 0xFFFF, code => code.OperandType);
 
-    private readonly HashSet<Type> _types = [];
-    private readonly HashSet<string> _members = [];
+    private readonly HashSet<Type> _referencedTypes = [];
+    private readonly HashSet<string> _referencedMemberNames = [];
 
     private ILReferenceScanner() { }
 
     /// <summary>Each type that is named, generic ones without their arguments, which are named themselves.</summary>
-    public IReadOnlyCollection<Type> ReferencedTypes => _types;
+    public IReadOnlyCollection<Type> ReferencedTypes => _referencedTypes;
 
     /// <summary>The same in the words of <see cref="PurityRules"/>.</summary>
     public ExternalReferences ReferencedNames =>
         new(
-            [.. _types.Select(type => type.Assembly.GetName().Name!).Distinct()],
-            [.. _types.Select(GetFullName)],
-            [.. _members]
+            [.. _referencedTypes.Select(type => type.Assembly.GetName().Name!).Distinct()],
+            [.. _referencedTypes.Select(GetFullName)],
+            [.. _referencedMemberNames]
         );
 
     /// <summary>Reads <paramref name="types"/>.</summary>
@@ -56,15 +56,15 @@ internal sealed class ILReferenceScanner
 
     private void ScanType(Type type)
     {
-        AddType(type.BaseType);
+        AddReferencedType(type.BaseType);
         foreach (var inherited in type.GetInterfaces())
         {
-            AddType(inherited);
+            AddReferencedType(inherited);
         }
 
         foreach (var field in type.GetFields(DeclaredMemberBindingFlags))
         {
-            AddType(field.FieldType);
+            AddReferencedType(field.FieldType);
         }
 
         foreach (
@@ -79,10 +79,10 @@ internal sealed class ILReferenceScanner
 
     private void ScanSignature(MethodBase method)
     {
-        AddType((method as MethodInfo)?.ReturnType);
+        AddReferencedType((method as MethodInfo)?.ReturnType);
         foreach (var parameter in method.GetParameters())
         {
-            AddType(parameter.ParameterType);
+            AddReferencedType(parameter.ParameterType);
         }
     }
 
@@ -95,36 +95,36 @@ internal sealed class ILReferenceScanner
 
         foreach (var local in body.LocalVariables)
         {
-            AddType(local.LocalType);
+            AddReferencedType(local.LocalType);
         }
 
         var typeArguments = method.DeclaringType!.GetGenericArguments();
         var methodArguments = method.IsGenericMethodDefinition ? method.GetGenericArguments() : null;
         foreach (var token in ReadMetadataTokens(body.GetILAsByteArray()!))
         {
-            AddMember(method.Module.ResolveMember(token, typeArguments, methodArguments)!);
+            AddReferencedMember(method.Module.ResolveMember(token, typeArguments, methodArguments)!);
         }
     }
 
-    private void AddMember(MemberInfo member)
+    private void AddReferencedMember(MemberInfo member)
     {
         if (member is Type type)
         {
-            AddType(type);
+            AddReferencedType(type);
             return;
         }
 
-        AddType(member.DeclaringType);
-        _members.Add($"{GetFullName(GetTypeDefinition(member.DeclaringType!))}.{member.Name}");
-        AddType((member as FieldInfo)?.FieldType);
+        AddReferencedType(member.DeclaringType);
+        _referencedMemberNames.Add($"{GetFullName(GetTypeDefinition(member.DeclaringType!))}.{member.Name}");
+        AddReferencedType((member as FieldInfo)?.FieldType);
         if (member is MethodBase method)
         {
             ScanSignature(method);
-            Array.ForEach(method.IsGenericMethod ? method.GetGenericArguments() : [], AddType);
+            Array.ForEach(method.IsGenericMethod ? method.GetGenericArguments() : [], AddReferencedType);
         }
     }
 
-    private void AddType(Type? type)
+    private void AddReferencedType(Type? type)
     {
         if (type is null or { IsGenericParameter: true } or { IsFunctionPointer: true })
         {
@@ -133,12 +133,12 @@ internal sealed class ILReferenceScanner
 
         if (type.HasElementType)
         {
-            AddType(type.GetElementType());
+            AddReferencedType(type.GetElementType());
             return;
         }
 
-        _types.Add(GetTypeDefinition(type));
-        Array.ForEach(type.GetGenericArguments(), AddType);
+        _referencedTypes.Add(GetTypeDefinition(type));
+        Array.ForEach(type.GetGenericArguments(), AddReferencedType);
     }
 
     private static Type GetTypeDefinition(Type type) =>
@@ -150,7 +150,7 @@ internal sealed class ILReferenceScanner
         for (var offset = 0; offset < code.Length; )
         {
             var isTwoByteOpCode = code[offset] == TwoByteOpCodePrefix;
-            var operand = OperandTypes[isTwoByteOpCode ? (code[offset] << 8) | code[offset + 1] : code[offset]];
+            var operand = OperandTypesByOpCode[isTwoByteOpCode ? (code[offset] << 8) | code[offset + 1] : code[offset]];
             offset += isTwoByteOpCode ? 2 : 1;
             if (
                 operand

@@ -34,16 +34,16 @@ internal static class PurityRules
     /// <summary>What an assembly takes that a pure one must not; nothing when it is pure.</summary>
     public static IEnumerable<string> FindViolations(ExternalReferences references)
     {
-        var assemblies = references.Assemblies.Where(name =>
+        var assemblies = references.AssemblyNames.Where(name =>
             !name.StartsWith("System", StringComparison.Ordinal) && !name.StartsWith("Ordo.", StringComparison.Ordinal)
         );
-        var types = references.Types.Where(type =>
+        var types = references.TypeNames.Where(type =>
             BannedNamespaces.Any(name => IsSameOrNested(type, name)) || BannedTypes.Contains(type)
         );
 
         // The compiler writes the current thread's number into each iterator; everything else of Environment is
         // configuration.
-        var members = references.Members.Where(member =>
+        var members = references.MemberNames.Where(member =>
             (IsSameOrNested(member, "System.Environment") && member != "System.Environment.get_CurrentManagedThreadId")
             || member == "System.Guid.NewGuid"
         );

@@ -6,7 +6,7 @@ namespace Ordo.Architecture.Tests.Purity;
 public sealed class PurityTests
 {
     public static TheoryData<string> PureProjects =>
-        [.. Project.All.Where(project => project.IsPure).Select(project => project.Name)];
+        [.. ProjectFile.All.Where(project => project.IsPure).Select(project => project.Name)];
 
     [Theory]
     [MemberData(nameof(PureProjects))]

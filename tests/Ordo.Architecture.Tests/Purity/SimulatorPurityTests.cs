@@ -36,7 +36,9 @@ public sealed class SimulatorPurityTests
     [Fact]
     public void System_simulators_use_no_real_IO_or_timers()
     {
-        var simulators = Project.All.Where(project => project.Name.EndsWith(".Simulator", StringComparison.Ordinal));
+        var simulators = ProjectFile.All.Where(project =>
+            project.Name.EndsWith(".Simulator", StringComparison.Ordinal)
+        );
         Assert.NotEmpty(simulators);
         Assert.All(simulators, simulator =>
             Assert.Empty(FindBannedTypes(ExternalReferences.FromProject(simulator.Name)))
@@ -75,7 +77,7 @@ public sealed class SimulatorPurityTests
     {
         foreach (
             var method in new[] { StepMethodName, EndStepMethodName }.Where(method =>
-                !references.Members.Contains(method)
+                !references.MemberNames.Contains(method)
             )
         )
         {
@@ -83,7 +85,7 @@ public sealed class SimulatorPurityTests
         }
 
         if (
-            !references.Members.Any(member =>
+            !references.MemberNames.Any(member =>
                 member is "Ordo.Replication.Member..ctor" or "Ordo.Replication.Member.Create"
             )
         )
@@ -98,7 +100,7 @@ public sealed class SimulatorPurityTests
     }
 
     private static IEnumerable<string> FindBannedTypes(ExternalReferences references) =>
-        references.Types.Where(type =>
+        references.TypeNames.Where(type =>
             BannedTypePrefixes.Any(prefix => type.StartsWith(prefix, StringComparison.Ordinal))
         );
 }

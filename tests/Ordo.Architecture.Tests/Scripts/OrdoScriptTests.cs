@@ -40,8 +40,9 @@ public sealed class OrdoScriptTests : IDisposable
         _sandbox.WriteFile(SourcePath, FakeProgramScript);
         _sandbox.WriteFile("src/Ordo.Cli/Other.cs", "other");
         _sandbox.WriteFile("Directory.Build.props", "<Project />");
-        _sandbox.Environment["FAKE_LOG"] = _sandbox.GetFullPath("log");
-        _sandbox.Environment["PATH"] = $"{_sandbox.GetFullPath("bin")}:{Environment.GetEnvironmentVariable("PATH")}";
+        _sandbox.EnvironmentVariables["FAKE_LOG"] = _sandbox.GetFullPath("log");
+        _sandbox.EnvironmentVariables["PATH"] =
+            $"{_sandbox.GetFullPath("bin")}:{Environment.GetEnvironmentVariable("PATH")}";
     }
 
     private int BuildCount =>
@@ -61,12 +62,12 @@ public sealed class OrdoScriptTests : IDisposable
     {
         var first = await _sandbox.RunScriptAsync("next");
         Assert.Equal(0, first.ExitCode);
-        Assert.StartsWith($"{_sandbox.Root}|next||", first.Output, StringComparison.Ordinal);
-        Assert.StartsWith("ordo: building", first.Error, StringComparison.Ordinal);
+        Assert.StartsWith($"{_sandbox.Root}|next||", first.StandardOutput, StringComparison.Ordinal);
+        Assert.StartsWith("ordo: building", first.StandardError, StringComparison.Ordinal);
 
         var second = await _sandbox.RunScriptAsync("next");
-        Assert.Equal("", second.Error);
-        Assert.Single(second.Output.TrimEnd().Split('\n'));
+        Assert.Equal("", second.StandardError);
+        Assert.Single(second.StandardOutput.TrimEnd().Split('\n'));
         Assert.Equal(1, BuildCount);
     }
 
@@ -76,7 +77,7 @@ public sealed class OrdoScriptTests : IDisposable
         await _sandbox.RunScriptAsync();
         var otherDirectory = Directory.CreateDirectory(_sandbox.GetFullPath("else where")).FullName;
         var link = File.CreateSymbolicLink(Path.Combine(otherDirectory, "linked"), "../ordo").FullName;
-        (_sandbox.Environment["FAKE_WORD"], _sandbox.Environment["FAKE_CODE"]) = ("word", "42");
+        (_sandbox.EnvironmentVariables["FAKE_WORD"], _sandbox.EnvironmentVariables["FAKE_CODE"]) = ("word", "42");
 
         foreach (var path in new[] { _sandbox.GetFullPath("ordo"), link })
         {
@@ -103,10 +104,10 @@ public sealed class OrdoScriptTests : IDisposable
     public async Task Rebuilds_after_a_change(string change)
     {
         await _sandbox.RunScriptAsync();
-        ApplyChange(change);
+        ApplyFileChange(change);
         var secondRun = await _sandbox.RunScriptAsync();
         Assert.Equal((0, 2), (secondRun.ExitCode, BuildCount));
-        Assert.Equal("", (await _sandbox.RunScriptAsync()).Error);
+        Assert.Equal("", (await _sandbox.RunScriptAsync()).StandardError);
         Assert.Equal(2, BuildCount);
     }
 
@@ -116,8 +117,8 @@ public sealed class OrdoScriptTests : IDisposable
         await _sandbox.RunScriptAsync();
         _sandbox.WriteFile(SourcePath, "broken");
         var result = await _sandbox.RunScriptAsync();
-        Assert.Equal((1, ""), (result.ExitCode, result.Output));
-        Assert.Contains("Program.cs(1,1): error CS0001: it is broken", result.Error, StringComparison.Ordinal);
+        Assert.Equal((1, ""), (result.ExitCode, result.StandardOutput));
+        Assert.Contains("Program.cs(1,1): error CS0001: it is broken", result.StandardError, StringComparison.Ordinal);
 
         _sandbox.WriteFile(SourcePath, FakeProgramScript);
         Assert.Equal(0, (await _sandbox.RunScriptAsync()).ExitCode);
@@ -142,7 +143,7 @@ public sealed class OrdoScriptTests : IDisposable
         Assert.Equal(["build-4", "build-5"], BuildFolders);
     }
 
-    private void ApplyChange(string change)
+    private void ApplyFileChange(string change)
     {
         var other = _sandbox.GetFullPath("src/Ordo.Cli/Other.cs");
         switch (change)

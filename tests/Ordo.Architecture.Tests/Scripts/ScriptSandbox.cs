@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace Ordo.Architecture.Tests.Scripts;
 
 /// <summary>What a process left behind.</summary>
-internal sealed record ScriptResult(int ExitCode, string Output, string Error);
+internal sealed record ScriptResult(int ExitCode, string StandardOutput, string StandardError);
 
 /// <summary>
 /// A folder that stands for the repository, with a copy of one of its scripts; deleted with all it holds at the end.
@@ -32,7 +32,7 @@ internal sealed class ScriptSandbox : IDisposable
     public string Root { get; }
 
     /// <summary>Variables of the environment that the script gets besides the caller's.</summary>
-    public Dictionary<string, string> Environment { get; } = new() { ["LC_ALL"] = "C" };
+    public Dictionary<string, string> EnvironmentVariables { get; } = new() { ["LC_ALL"] = "C" };
 
     /// <summary>The full path of what is named from the root.</summary>
     public string GetFullPath(string relative) => Path.Combine(Root, relative);
@@ -74,7 +74,7 @@ internal sealed class ScriptSandbox : IDisposable
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        foreach (var (name, value) in Environment)
+        foreach (var (name, value) in EnvironmentVariables)
         {
             startInfo.Environment[name] = value;
         }

@@ -10,7 +10,8 @@ public sealed class TestScriptTests : IDisposable
     private readonly ScriptSandbox _sandbox = new("test");
 
     public TestScriptTests() =>
-        _sandbox.Environment["PATH"] = $"{_sandbox.GetFullPath("bin")}:{Environment.GetEnvironmentVariable("PATH")}";
+        _sandbox.EnvironmentVariables["PATH"] =
+            $"{_sandbox.GetFullPath("bin")}:{Environment.GetEnvironmentVariable("PATH")}";
 
     public void Dispose() => _sandbox.Dispose();
 
@@ -26,7 +27,7 @@ public sealed class TestScriptTests : IDisposable
 
         var result = await _sandbox.RunScriptAsync();
 
-        Assert.Equal(lastLine, result.Output.TrimEnd().Split('\n')[^1]);
+        Assert.Equal(lastLine, result.StandardOutput.TrimEnd().Split('\n')[^1]);
         Assert.Equal(lastLine.Contains(" 0 failed", StringComparison.Ordinal), result.ExitCode == 0);
     }
 
@@ -41,7 +42,7 @@ public sealed class TestScriptTests : IDisposable
 
         Assert.EndsWith(
             "Failed tests:\nfailed First (1ms)\n  Values differ\n1 passed, 1 failed, 0 skipped\n",
-            result.Output,
+            result.StandardOutput,
             StringComparison.Ordinal
         );
     }
@@ -53,7 +54,7 @@ public sealed class TestScriptTests : IDisposable
 
         var result = await _sandbox.RunScriptAsync();
 
-        Assert.EndsWith("0 passed, 1 failed, 0 skipped\n", result.Output, StringComparison.Ordinal);
+        Assert.EndsWith("0 passed, 1 failed, 0 skipped\n", result.StandardOutput, StringComparison.Ordinal);
         Assert.NotEqual(0, result.ExitCode);
     }
 }

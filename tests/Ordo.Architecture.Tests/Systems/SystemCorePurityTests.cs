@@ -14,7 +14,7 @@ public sealed partial class SystemCorePurityTests
     public void System_core_is_pure_and_does_not_reference_its_host()
     {
         Assert.Empty(
-            Project.ReferenceSystemProjects.SelectMany(system =>
+            ProjectFile.ReferenceSystemProjects.SelectMany(system =>
                 SystemCorePurityRules
                     .FindViolations(ProjectAssembly.Load(system.Name), $"{system.Name}.Core")
                     .Select(violation => $"{system.Name}: {violation}")
@@ -34,7 +34,7 @@ public sealed partial class SystemCorePurityTests
     public void Core_folder_matches_the_Core_namespace()
     {
         Assert.Empty(
-            from system in Project.ReferenceSystemProjects
+            from system in ProjectFile.ReferenceSystemProjects
             let coreFiles = GetCoreFiles(system).ToHashSet()
             from file in Repository.EnumerateFiles([system.Folder], "*.cs")
             where
@@ -73,14 +73,14 @@ public sealed partial class SystemCorePurityTests
     [Fact]
     public void Pure_projects_satisfy_the_core_rules()
     {
-        var projects = Project.All.Where(project => project.IsPure).ToList();
+        var projects = ProjectFile.All.Where(project => project.IsPure).ToList();
         Assert.NotEmpty(projects);
         Assert.All(projects, project =>
             Assert.Empty(SystemCorePurityRules.FindViolations(ProjectAssembly.Load(project.Name), project.Name))
         );
     }
 
-    private static IEnumerable<string> GetCoreFiles(Project system) =>
+    private static IEnumerable<string> GetCoreFiles(ProjectFile system) =>
         Repository.EnumerateFiles([$"{system.Folder}/Core"], "*.cs");
 
     private static bool DeclaresCoreNamespace(string source, string system)

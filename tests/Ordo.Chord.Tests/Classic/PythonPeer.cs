@@ -30,7 +30,7 @@ internal sealed class PythonPeer : IAsyncDisposable
         JsonDocument.Parse(await _process.WaitForNextOutputLineAsync(_ => true)).RootElement;
 
     /// <summary>Waits for the line that says this.</summary>
-    public async Task WaitForPropertyAsync(string name, int value)
+    public async Task WaitForJsonPropertyAsync(string name, int value)
     {
         while (!(await ReadJsonLineAsync()).TryGetProperty(name, out var property) || property.GetInt32() != value)
         {

@@ -99,19 +99,19 @@ public sealed class PythonPeerTests : IDisposable
         );
 
         await using var second = PythonPeer.Start("node", registry.Address, FreeAddress.Allocate());
-        await second.WaitForPropertyAsync("id", 26);
-        await first.WaitForPropertyAsync("predecessor", 26);
+        await second.WaitForJsonPropertyAsync("id", 26);
+        await first.WaitForJsonPropertyAsync("predecessor", 26);
 
         await using var third = PythonPeer.Start("node", registry.Address, FreeAddress.Allocate());
-        await third.WaitForPropertyAsync("probed", 2);
-        await first.WaitForPropertyAsync("predecessor", 2);
+        await third.WaitForJsonPropertyAsync("probed", 2);
+        await first.WaitForJsonPropertyAsync("predecessor", 2);
 
         second.RequestStop();
-        await second.WaitForPropertyAsync("left", 26);
+        await second.WaitForJsonPropertyAsync("left", 26);
         await registry.WaitForTableAsync(table => table.Nodes.Count == 2);
 
         await third.KillAsync();
-        await first.WaitForPropertyAsync("predecessor", 24);
+        await first.WaitForJsonPropertyAsync("predecessor", 24);
         Assert.Equal([24], registry.Table.Nodes.Select(node => node.Id));
     }
 

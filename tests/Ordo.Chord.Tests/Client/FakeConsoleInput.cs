@@ -6,12 +6,12 @@ namespace Ordo.Chord.Tests.Client;
 internal sealed class FakeConsoleInput : TextReader, IAsyncDisposable
 {
     private readonly BlockingCollection<string> _lines = [];
-    private TaskCompletionSource _readerIdle = CreateCompletionSource();
+    private TaskCompletionSource _readerIdleSignal = CreateCompletionSource();
 
     /// <summary>Types a line; the reader waits for it.</summary>
     public void EnqueueLine(string line)
     {
-        _readerIdle = CreateCompletionSource();
+        _readerIdleSignal = CreateCompletionSource();
         _lines.Add(line);
     }
 
@@ -19,13 +19,13 @@ internal sealed class FakeConsoleInput : TextReader, IAsyncDisposable
 
     /// <summary>Completes when the reader waits for the next line: it has answered all before.</summary>
     public Task WaitUntilIdleAsync() =>
-        _readerIdle.Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        _readerIdleSignal.Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
 
     public override string? ReadLine()
     {
         if (_lines.Count == 0)
         {
-            _readerIdle.TrySetResult();
+            _readerIdleSignal.TrySetResult();
         }
 
         return _lines.TryTake(out var line, Timeout.Infinite) ? line : null;

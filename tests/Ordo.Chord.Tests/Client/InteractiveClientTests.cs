@@ -47,8 +47,8 @@ public sealed class InteractiveClientTests : IDisposable
     public async Task Connects_to_the_registry_and_lists_its_nodes()
     {
         await using var registry = await RegistryHarness.StartAsync(_directory["data"]);
-        await registry.RegisterAsync(0);
-        await registry.RegisterAsync(1);
+        await registry.RegisterNodeAsync(0);
+        await registry.RegisterNodeAsync(1);
         Assert.Equal(
             [
                 "> Connected to registry",

@@ -93,26 +93,26 @@ public sealed class RingCrawlerTests
     }
 
     [Fact]
-    public async Task Classic_only_node_is_reported_as_live_and_classic()
+    public async Task Legacy_only_node_is_reported_as_live_and_legacy()
     {
-        await using var classic = await new FakePeer().StartAsync();
+        await using var legacy = await new FakePeer().StartAsync();
         await using var first = await StartPeerAsync(address =>
             CreateDescription(1, address) with
             {
-                Successors = [CreateNodeRef(2, $"{classic.Address}")],
+                Successors = [CreateNodeRef(2, $"{legacy.Address}")],
             }
         );
         using var crawler = new RingCrawler(first.Address);
         var node = (await crawler.GetRingAsync(CancellationToken)).Nodes[1];
         Assert.Equal((NodeSummary.LiveState, null, null), (node.State, node.KeyCount, node.ReplicaCount));
-        Assert.Equal(NodeDetails.ClassicKind, (await crawler.GetNodeAsync(node.Id, CancellationToken))!.Kind);
+        Assert.Equal(NodeDetails.LegacyKind, (await crawler.GetNodeAsync(node.Id, CancellationToken))!.Kind);
     }
 
     private static FakeNodeDescription CreateDescription(int id, string address) =>
         new(CreateNodeRef(id, address), 1, 160, 0, []);
 
     private static NodeRef CreateNodeRef(int id, string address) =>
-        new() { Id = RingCodec.ToWire(RingId.FromNumber(id)), Address = address };
+        new() { Id = RingMessageCodec.ToWire(RingId.FromNumber(id)), Address = address };
 
     private static Task<FakePeer> StartPeerAsync(Func<string, FakeNodeDescription> describe) =>
         new FakePeer { OnDescribe = address => describe(address).ToWire() }.StartAsync();

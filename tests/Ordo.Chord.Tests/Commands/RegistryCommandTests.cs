@@ -54,7 +54,7 @@ public sealed class RegistryCommandTests : IDisposable
             .Create()
             .Parse([address.ToString(), "5", "--data", _directory["data"]])
             .InvokeAsync(CreateInvocationConfiguration(output), stop.Token);
-        using var client = new ClassicProtocolClient(address, RegistryHarness.CallTimeout);
+        using var client = new LegacyProtocolClient(address, RegistryHarness.CallTimeout);
         await RingWait.UntilReachableAsync(client);
         await client.RegisterAsync(new HostAndPort("127.0.0.1", 5001), stop.Token);
         await stop.CancelAsync();
@@ -72,7 +72,7 @@ public sealed class RegistryCommandTests : IDisposable
             .Create()
             .Parse([address.ToString(), "5", "--data", _directory["data"]])
             .InvokeAsync(CreateInvocationConfiguration(blockedOutput), stop.Token);
-        using var client = new ClassicProtocolClient(address, RegistryHarness.CallTimeout);
+        using var client = new LegacyProtocolClient(address, RegistryHarness.CallTimeout);
         await RingWait.UntilReachableAsync(client);
         Assert.Equal(24, (await client.RegisterAsync(new HostAndPort("127.0.0.1", 5001), stop.Token)).Id);
         Assert.Equal(26, (await client.RegisterAsync(new HostAndPort("127.0.0.1", 5001), stop.Token)).Id);

@@ -21,7 +21,7 @@ public sealed class IdSpaceTests
     public void Adler32_key_IDs_match_the_spec(string key, uint checksum, int id)
     {
         Assert.Equal(checksum, Adler32.Compute(System.Text.Encoding.UTF8.GetBytes(key)));
-        Assert.Equal(id, FiveBitSpace.ToClassicId(FiveBitSpace.HashKey(key)));
+        Assert.Equal(id, FiveBitSpace.ToLegacyId(FiveBitSpace.HashKey(key)));
     }
 
     [Theory]
@@ -85,6 +85,6 @@ public sealed class IdSpaceTests
     {
         Assert.Equal("a9993e364706816aba3e25717850c26c9cd0d89d", IdSpace.Sha1.HashKey("abc").ToString());
         Assert.Equal("a9993e36", IdSpace.Sha1.FormatId(IdSpace.Sha1.HashKey("abc")));
-        Assert.Equal(0xa9993e36 >> 1, (uint)IdSpace.Sha1.ToClassicId(IdSpace.Sha1.HashKey("abc")));
+        Assert.Equal(0xa9993e36 >> 1, (uint)IdSpace.Sha1.ToLegacyId(IdSpace.Sha1.HashKey("abc")));
     }
 }

@@ -29,7 +29,7 @@ public sealed class BadInputTests : IDisposable
     [InlineData("chord put a", "'ordo chord put --help'")]
     public async Task Invalid_usage_exits_with_code_2(string arguments, string expectedError)
     {
-        var (exitCode, output, errors) = await RunAsync(arguments.Split(' '));
+        var (exitCode, output, errors) = await RunCliAsync(arguments.Split(' '));
         Assert.Equal(2, exitCode);
         Assert.Empty(output);
         Assert.Contains(expectedError, Assert.Single(errors), StringComparison.Ordinal);
@@ -43,7 +43,7 @@ public sealed class BadInputTests : IDisposable
     public async Task Unreachable_node_error_explains_how_to_start_one(string arguments)
     {
         var unusedAddress = FreeAddress.Allocate();
-        var (exitCode, output, errors) = await RunAsync([
+        var (exitCode, output, errors) = await RunCliAsync([
             "chord",
             .. arguments.Split(' '),
             "--node",
@@ -61,7 +61,7 @@ public sealed class BadInputTests : IDisposable
     public async Task Unreachable_registry_error_explains_how_to_start_one()
     {
         var registry = FreeAddress.Allocate();
-        var (exitCode, _, errors) = await RunAsync(["chord", "node", $"{registry}", $"{FreeAddress.Allocate()}"]);
+        var (exitCode, _, errors) = await RunCliAsync(["chord", "node", $"{registry}", $"{FreeAddress.Allocate()}"]);
         Assert.Equal(1, exitCode);
         Assert.Contains(
             $"start one with 'ordo chord registry {registry} 5'",
@@ -74,12 +74,12 @@ public sealed class BadInputTests : IDisposable
     public async Task Port_in_use_and_ring_mismatch_each_print_one_error()
     {
         await using var node = await SingleNodeRing.StartAsync();
-        var portInUse = await RunAsync(["chord", "node", node.Address]);
+        var portInUse = await RunCliAsync(["chord", "node", node.Address]);
         Assert.Equal(
             (1, $"ordo: {node.Address} is taken: stop what listens there, or choose another port."),
             (portInUse.ExitCode, Assert.Single(portInUse.ErrorLines))
         );
-        var bitsMismatch = await RunAsync([
+        var bitsMismatch = await RunCliAsync([
             "chord",
             "node",
             $"{FreeAddress.Allocate()}",
@@ -103,7 +103,7 @@ public sealed class BadInputTests : IDisposable
         var largest = new string('x', ChordOptions.MaxTextBytes);
         var put = await ChordCli.RunAsync(_directory.Path, largest, "put", "large", "-", "--node", node.Address);
         Assert.Equal(0, put.ExitCode);
-        Assert.Equal([largest], (await RunAsync(["chord", "get", "large", "--node", node.Address])).OutputLines);
+        Assert.Equal([largest], (await RunCliAsync(["chord", "get", "large", "--node", node.Address])).OutputLines);
         var oversizedPut = await ChordCli.RunAsync(
             _directory.Path,
             largest + "y",
@@ -133,7 +133,7 @@ public sealed class BadInputTests : IDisposable
     public async Task Reports_a_node_address_passed_as_the_registry()
     {
         await using var node = await SingleNodeRing.StartAsync();
-        var (exitCode, _, errors) = await RunAsync(["chord", "node", node.Address, $"{FreeAddress.Allocate()}"]);
+        var (exitCode, _, errors) = await RunCliAsync(["chord", "node", node.Address, $"{FreeAddress.Allocate()}"]);
         Assert.Equal(1, exitCode);
         Assert.StartsWith(
             $"ordo: {node.Address} is a node, not a registry: ",
@@ -142,5 +142,5 @@ public sealed class BadInputTests : IDisposable
         );
     }
 
-    private Task<ProcessResult> RunAsync(string[] arguments) => TestProcess.RunOrdoAsync(_directory.Path, arguments);
+    private Task<ProcessResult> RunCliAsync(string[] arguments) => TestProcess.RunOrdoAsync(_directory.Path, arguments);
 }

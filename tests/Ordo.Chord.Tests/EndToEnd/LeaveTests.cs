@@ -55,7 +55,7 @@ public sealed class LeaveTests : IDisposable
         await using var other = await StartNodeAsync(addresses[1], "--join", $"{addresses[0]}");
         await SaveKeysAsync(addresses[1]);
 
-        UnixProcess.Kill(other.Id);
+        UnixProcess.Kill(other.ProcessId);
         await other.WaitForExitAsync();
 
         Assert.Equal(1, await leaver.StopAsync());

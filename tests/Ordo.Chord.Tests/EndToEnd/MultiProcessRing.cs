@@ -13,7 +13,7 @@ internal sealed class MultiProcessRing : IAsyncDisposable
     private MultiProcessRing(TestProcess upProcess, JsonElement startupJson)
     {
         _upProcess = upProcess;
-        Addresses =
+        NodeAddresses =
         [
             .. startupJson
                 .GetProperty("nodes")
@@ -37,7 +37,7 @@ internal sealed class MultiProcessRing : IAsyncDisposable
     }
 
     /// <summary>The nodes.</summary>
-    public IReadOnlyList<string> Addresses { get; }
+    public IReadOnlyList<string> NodeAddresses { get; }
 
     /// <summary>Their pages.</summary>
     public IReadOnlyList<string> WebUrls { get; }
@@ -66,7 +66,7 @@ internal sealed class MultiProcessRing : IAsyncDisposable
             $"{nodeCount}",
             "--base-port",
             $"{AllocateBasePort(nodeCount)}",
-            ParentWatcher.ChildArgument,
+            ParentWatcher.ChildCommandLineArgument,
             .. extraArguments,
         ];
         return await FromUpProcessAsync(ChordCli.Start(directory, arguments));

@@ -20,17 +20,17 @@ public sealed class UpCommandTests : IDisposable
     {
         await using var ring = await MultiProcessRing.StartAsync(_directory.Path, 4);
         var putOutput = (
-            await RunAsync(["put", "Kazan", "This is text for Kazan", "--node", ring.Addresses[0], "--json"])
+            await RunCliAsync(["put", "Kazan", "This is text for Kazan", "--node", ring.NodeAddresses[0], "--json"])
         ).Single();
         var address = JsonDocument.Parse(putOutput).RootElement.GetProperty("node").GetString()!;
-        var victim = Enumerable.Range(0, 4).Single(i => ring.Addresses[i] == address);
+        var victim = Enumerable.Range(0, 4).Single(i => ring.NodeAddresses[i] == address);
         UnixProcess.Kill(ring.ProcessIds[victim]);
 
-        var other = ring.Addresses[(victim + 1) % 4];
+        var other = ring.NodeAddresses[(victim + 1) % 4];
         Assert.Equal(["This is text for Kazan"], await RunUntilRecoveredAsync(["get", "Kazan", "--node", other]));
         Assert.Equal(
             ["removed"],
-            (await RunAsync(["rm", "Kazan", "--node", other])).Select(line => line.Split(' ')[0])
+            (await RunCliAsync(["rm", "Kazan", "--node", other])).Select(line => line.Split(' ')[0])
         );
         Assert.Equal(
             (1, "ordo: there is no text under 'Kazan'."),
@@ -51,10 +51,10 @@ public sealed class UpCommandTests : IDisposable
     public async Task Registry_ring_reproduces_the_reference_session()
     {
         await using var ring = await MultiProcessRing.StartAsync(_directory.Path, 6, "--registry", "5");
-        var registry = $"127.0.0.1:{int.Parse(ring.Addresses[0].Split(':')[1], CultureInfo.InvariantCulture) - 10}";
+        var registry = $"127.0.0.1:{int.Parse(ring.NodeAddresses[0].Split(':')[1], CultureInfo.InvariantCulture) - 10}";
         var (exitCode, output, _) = await ChordCli.RunAsync(
             _directory.Path,
-            $"connect {registry}\nget_info\nconnect {ring.Addresses[3]}\nsave “Kazan” This is text for Kazan\nfind Kazan\nsave \"Kazan\" again\nremove Kazan\nremove Kazan\nfind Kazan\nquit\n",
+            $"connect {registry}\nget_info\nconnect {ring.NodeAddresses[3]}\nsave “Kazan” This is text for Kazan\nfind Kazan\nsave \"Kazan\" again\nremove Kazan\nremove Kazan\nfind Kazan\nquit\n",
             "client"
         );
         Assert.Equal(0, exitCode);
@@ -62,11 +62,11 @@ public sealed class UpCommandTests : IDisposable
         Assert.Equal<string>(
             [
                 "> Connected to registry",
-                .. ids.Select((id, i) => $"{(i == 0 ? "> " : "")}{id}: {ring.Addresses[i]}"),
+                .. ids.Select((id, i) => $"{(i == 0 ? "> " : "")}{id}: {ring.NodeAddresses[i]}"),
                 "> Connected to node 16",
                 "> True, Kazan is saved in node 24",
                 "> True, Kazan is saved in node 24",
-                $"Address: {ring.Addresses[0]}",
+                $"Address: {ring.NodeAddresses[0]}",
                 "> False, key Kazan already exists",
                 "> True, Kazan is removed from node 24",
                 "> False, the key you are trying to remove doesn't exists",
@@ -87,8 +87,11 @@ public sealed class UpCommandTests : IDisposable
     public async Task Any_string_is_a_valid_key(string key)
     {
         await using var node = await SingleNodeRing.StartAsync();
-        await RunAsync(["put", "--node", node.Address, "--", key, $"text of {key}"]);
-        Assert.Equal($"text of {key}", string.Join('\n', await RunAsync(["get", "--node", node.Address, "--", key])));
+        await RunCliAsync(["put", "--node", node.Address, "--", key, $"text of {key}"]);
+        Assert.Equal(
+            $"text of {key}",
+            string.Join('\n', await RunCliAsync(["get", "--node", node.Address, "--", key]))
+        );
         Assert.Equal(
             1,
             (
@@ -101,15 +104,15 @@ public sealed class UpCommandTests : IDisposable
     public async Task Ring_command_prints_a_list_when_redirected_and_JSON_on_request()
     {
         await using var ring = await MultiProcessRing.StartAsync(_directory.Path, 2);
-        var list = await RunAsync(["ring", "--node", ring.Addresses[1]]);
-        Assert.All(ring.Addresses, address =>
+        var list = await RunCliAsync(["ring", "--node", ring.NodeAddresses[1]]);
+        Assert.All(ring.NodeAddresses, address =>
             Assert.Contains(list, line => line.Contains(address, StringComparison.Ordinal))
         );
         var json = JsonDocument
-            .Parse((await RunAsync(["ring", "--node", ring.Addresses[0], "--json"])).Single())
+            .Parse((await RunCliAsync(["ring", "--node", ring.NodeAddresses[0], "--json"])).Single())
             .RootElement;
         Assert.Equal(
-            ring.Addresses.Order(StringComparer.Ordinal),
+            ring.NodeAddresses.Order(StringComparer.Ordinal),
             json.GetProperty("nodes")
                 .EnumerateArray()
                 .Select(node => node.GetProperty("address").GetString()!)
@@ -167,7 +170,7 @@ public sealed class UpCommandTests : IDisposable
         await using var ring = await MultiProcessRing.StartAsync(_directory.Path, 2);
         UnixProcess.Kill(ring.ProcessIds[0]);
         Assert.Contains(
-            $"chord node {ring.Addresses[0]} --join {ring.Addresses[1]} ",
+            $"chord node {ring.NodeAddresses[0]} --join {ring.NodeAddresses[1]} ",
             await ring.WaitForRestartHintAsync(),
             StringComparison.Ordinal
         );
@@ -192,7 +195,7 @@ public sealed class UpCommandTests : IDisposable
         }
     }
 
-    private async Task<IReadOnlyList<string>> RunAsync(string[] arguments)
+    private async Task<IReadOnlyList<string>> RunCliAsync(string[] arguments)
     {
         var (exitCode, output, errors) = await ChordCli.RunAsync(_directory.Path, "", arguments);
         Assert.True(exitCode == 0, string.Join('\n', errors));

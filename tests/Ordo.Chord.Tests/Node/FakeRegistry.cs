@@ -10,7 +10,7 @@ namespace Ordo.Chord.Tests.Node;
 /// <summary>A registry that says what a test wants it to say.</summary>
 internal sealed class FakeRegistry : ChordServices.ChordServicesBase, IAsyncDisposable
 {
-    private readonly List<ClassicNodeEntry> _nodes = [];
+    private readonly List<LegacyNodeEntry> _nodes = [];
     private readonly KestrelHost _server;
     private int _tableRequestCount;
     private int _issuedIdCount;
@@ -23,7 +23,7 @@ internal sealed class FakeRegistry : ChordServices.ChordServicesBase, IAsyncDisp
     /// The nodes that registered, with the ids 8, 16, 24, 1, 9, … of a ring of 5 bits; an address that comes again gets
     /// the next id.
     /// </summary>
-    public IReadOnlyList<ClassicNodeEntry> Nodes => _nodes;
+    public IReadOnlyList<LegacyNodeEntry> Nodes => _nodes;
 
     /// <summary>How often a table was asked for.</summary>
     public int TableRequestCount => Volatile.Read(ref _tableRequestCount);
@@ -52,7 +52,7 @@ internal sealed class FakeRegistry : ChordServices.ChordServicesBase, IAsyncDisp
             _issuedIdCount++;
             _nodes.RemoveAll(node => node.Address == $"{request.Ipaddr}:{request.Port}");
             _nodes.Add(
-                new ClassicNodeEntry(
+                new LegacyNodeEntry(
                     ((8 * _issuedIdCount) + (_issuedIdCount / 4)) % 32,
                     $"{request.Ipaddr}:{request.Port}"
                 )

@@ -20,7 +20,7 @@ public sealed class KilledNodeTests(ITestOutputHelper output) : IDisposable
     {
         await using var ring = await MultiProcessRing.StartAsync(_directory.Path, 6);
         var clients = ring
-            .Addresses.Select(address => new RingClient(
+            .NodeAddresses.Select(address => new RingClient(
                 HostAndPort.TryParse(address, out var parsed) ? parsed : throw new UnreachableException(),
                 RegistryHarness.CallTimeout
             ))

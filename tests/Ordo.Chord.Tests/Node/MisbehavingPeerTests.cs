@@ -45,7 +45,7 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
     {
         var unknownNode = new NodeRef(RingId.PowerOfTwo(7), "127.0.0.1:1");
         var self = (await _ring[0].GetNeighborsAsync())[0].Self;
-        var validEnvelope = RingCodec.Encode(new Envelope(unknownNode, self, new Ping(1)));
+        var validEnvelope = RingMessageCodec.Encode(new Envelope(unknownNode, self, new Ping(1)));
         Assert.Equal(
             StatusCode.InvalidArgument,
             (await SendMessagesAsync("160/sha1/3", [validEnvelope, new Wire.Envelope()])).StatusCode
@@ -62,10 +62,10 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
         Assert.Equal(
             StatusCode.InvalidArgument,
             (
-                await SendMessagesAsync("160/sha1/3", [RingCodec.Encode(new Envelope(self, self, new Ping(1)))])
+                await SendMessagesAsync("160/sha1/3", [RingMessageCodec.Encode(new Envelope(self, self, new Ping(1)))])
             ).StatusCode
         );
-        var otherSenderEnvelope = RingCodec.Encode(
+        var otherSenderEnvelope = RingMessageCodec.Encode(
             new Envelope(unknownNode with { Address = "127.0.0.1:2" }, self, new Ping(1))
         );
         var status = await SendMessagesAsync("160/sha1/3", [validEnvelope, otherSenderEnvelope]);
@@ -91,7 +91,7 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
                 .Range(0, 20)
                 .SelectMany(_ => RandomMessageGenerator.MessageTypes)
                 .Select(messageType =>
-                    RingCodec.Encode(new Envelope(sender, self, generator.CreateMessage(messageType)))
+                    RingMessageCodec.Encode(new Envelope(sender, self, generator.CreateMessage(messageType)))
                 )
                 .ToArray();
             Assert.Equal(StatusCode.OK, (await SendMessagesAsync("160/sha1/3", envelopes)).StatusCode);
@@ -118,14 +118,17 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
                 );
                 return SendMessagesAsync(
                     "160/sha1/3",
-                    Enumerable.Repeat(RingCodec.Encode(new Envelope(from, self, new NeighborsRequest(1))), 20_000)
+                    Enumerable.Repeat(
+                        RingMessageCodec.Encode(new Envelope(from, self, new NeighborsRequest(1))),
+                        20_000
+                    )
                 );
             })
             .ToArray();
         await AssertRingServesRequestsAsync();
         Assert.All(await Task.WhenAll(floods), status => Assert.Equal(StatusCode.OK, status.StatusCode));
         await AssertRingServesRequestsAsync();
-        await RingWait.UntilAsync(() => _ring[0].Server.Host.OpenLinkCount == 1, "Links to nobody stay open.");
+        await RingWait.UntilAsync(() => _ring[0].Server.NodeHost.OpenLinkCount == 1, "Links to nobody stay open.");
         Assert.All(_ring.Nodes, node => Assert.Empty(node.UnexpectedErrorLines));
     }
 
@@ -140,7 +143,7 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
         await ring.SaveKeysAsync(keys, new Random(1));
 
         // It stands between the others from now on: its places are served by whoever stands behind it.
-        using var client = new ClassicProtocolClient(registry.Address, RingWait.Timeout);
+        using var client = new LegacyProtocolClient(registry.Address, RingWait.Timeout);
         await client.RegisterAsync(
             new HostAndPort("127.0.0.1", ((IPEndPoint)unresponsiveListener.LocalEndpoint).Port),
             CancellationToken
@@ -255,7 +258,7 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
     private async Task<Status> SendMessagesAsync(string ringHeader, IEnumerable<Wire.Envelope> envelopes)
     {
         using var channel = new PeerChannel(_ring[0].Address, RingWait.Timeout);
-        var headers = new Metadata { { RingService.RingSettingsHeader, ringHeader } };
+        var headers = new Metadata { { RingPeerService.RingSettingsHeader, ringHeader } };
         using var call = new Wire.Ring.RingClient(channel.Invoker).SendMessages(
             headers,
             cancellationToken: CancellationToken

@@ -18,7 +18,7 @@ internal sealed class NodeHarness : IAsyncDisposable
     private NodeHarness(HostAndPort address)
     {
         Address = address;
-        ClassicClient = new ClassicProtocolClient(address, RegistryHarness.CallTimeout);
+        LegacyClient = new LegacyProtocolClient(address, RegistryHarness.CallTimeout);
         Client = new RingClient(address, RegistryHarness.CallTimeout);
     }
 
@@ -27,7 +27,7 @@ internal sealed class NodeHarness : IAsyncDisposable
     public NodeServer Server { get; private set; } = null!;
 
     /// <summary>Speaks the classic protocol to it.</summary>
-    public ClassicProtocolClient ClassicClient { get; }
+    public LegacyProtocolClient LegacyClient { get; }
 
     /// <summary>Speaks our own protocol to it.</summary>
     public RingClient Client { get; }
@@ -51,8 +51,8 @@ internal sealed class NodeHarness : IAsyncDisposable
     public string[] UnexpectedErrorLines => DelayWarningFilter.RemoveDelayWarnings(ErrorLines);
 
     /// <summary>Its id as a classic table has it.</summary>
-    public async Task<int> GetClassicIdAsync() =>
-        (await ClassicClient.GetFingerTableAsync(TestContext.Current.CancellationToken)).Id;
+    public async Task<int> GetLegacyIdAsync() =>
+        (await LegacyClient.GetFingerTableAsync(TestContext.Current.CancellationToken)).Id;
 
     /// <summary>Starts one on a free port.</summary>
     public static Task<NodeHarness> StartAsync(Func<HostAndPort, NodeServerOptions> createOptions) =>
@@ -83,7 +83,7 @@ internal sealed class NodeHarness : IAsyncDisposable
 
     /// <summary>All its places with those before and behind them, as it sees them.</summary>
     public Task<(NodeRef Self, NodeRef? Predecessor, NodeRef Successor)[]> GetNeighborsAsync() =>
-        Server.Host.InvokeOnEventLoopAsync(
+        Server.NodeHost.InvokeOnEventLoopAsync(
             (nodes, _) =>
                 nodes.Select(node => (node.Self, node.RoutingTable.Predecessor, node.RoutingTable.Successor)).ToArray(),
             TestContext.Current.CancellationToken
@@ -91,7 +91,7 @@ internal sealed class NodeHarness : IAsyncDisposable
 
     /// <summary>The keys of its own ranges that have a text.</summary>
     public Task<string[]> GetOwnedKeysAsync() =>
-        Server.Host.InvokeOnEventLoopAsync(
+        Server.NodeHost.InvokeOnEventLoopAsync(
             (nodes, _) =>
                 nodes
                     .SelectMany(node =>
@@ -105,7 +105,7 @@ internal sealed class NodeHarness : IAsyncDisposable
 
     /// <summary>All keys that it has a text of.</summary>
     public Task<string[]> GetStoredKeysAsync() =>
-        Server.Host.InvokeOnEventLoopAsync(
+        Server.NodeHost.InvokeOnEventLoopAsync(
             (nodes, _) =>
                 nodes
                     .SelectMany(node =>
@@ -130,7 +130,7 @@ internal sealed class NodeHarness : IAsyncDisposable
 
     private void DisposeClients()
     {
-        ClassicClient.Dispose();
+        LegacyClient.Dispose();
         Client.Dispose();
     }
 

@@ -18,15 +18,15 @@ internal sealed class PythonAndOrdoRingHarness(HostAndPort registry) : IAsyncDis
     public const int IdBits = 5;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
-    private static readonly IdSpace Space = new(IdBits, KeyHashAlgorithm.Adler32);
+    private static readonly IdSpace IdSpace = new(IdBits, KeyHashAlgorithm.Adler32);
 
-    private readonly Dictionary<string, ClassicProtocolClient> _clients = [];
+    private readonly Dictionary<string, LegacyProtocolClient> _clients = [];
     private readonly List<NodeServer> _ordoNodes = [];
 
     private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
 
     /// <summary>All nodes.</summary>
-    public IReadOnlyCollection<ClassicProtocolClient> Clients => _clients.Values;
+    public IReadOnlyCollection<LegacyProtocolClient> Clients => _clients.Values;
 
     /// <summary>Starts a node of ours.</summary>
     public async Task<NodeServer> StartOrdoNodeAsync()
@@ -47,7 +47,7 @@ internal sealed class PythonAndOrdoRingHarness(HostAndPort registry) : IAsyncDis
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(CancellationToken);
         timeout.CancelAfter(Timeout);
-        using var client = new ClassicProtocolClient(registry, Timeout);
+        using var client = new LegacyProtocolClient(registry, Timeout);
         while (
             await GetRegistryTableAsync(client, timeout.Token) is var table
             && (table.Nodes.Count != nodeCount || !await IsStableAsync(table, timeout.Token))
@@ -60,9 +60,9 @@ internal sealed class PythonAndOrdoRingHarness(HostAndPort registry) : IAsyncDis
     /// <summary>Where a key belongs by the registry's table.</summary>
     public async Task<RegisteredNode> FindOwnerAsync(string key)
     {
-        using var client = new ClassicProtocolClient(registry, Timeout);
+        using var client = new LegacyProtocolClient(registry, Timeout);
         return (await GetRegistryTableAsync(client, CancellationToken)).FindSuccessor(
-            Space.ToClassicId(Space.HashKey(key))
+            IdSpace.ToLegacyId(IdSpace.HashKey(key))
         );
     }
 
@@ -80,14 +80,14 @@ internal sealed class PythonAndOrdoRingHarness(HostAndPort registry) : IAsyncDis
     }
 
     private static async Task<RegistryTable> GetRegistryTableAsync(
-        ClassicProtocolClient client,
+        LegacyProtocolClient client,
         CancellationToken cancellation
     )
     {
         var nodes = new List<RegisteredNode>();
         foreach (var text in (await client.GetChordInfoAsync(cancellation)).Info)
         {
-            Assert.True(ClassicNodeEntry.TryParse(text, out var entry));
+            Assert.True(LegacyNodeEntry.TryParse(text, out var entry));
             nodes.Add(new RegisteredNode(entry.Id, entry.Address));
         }
 
@@ -107,7 +107,7 @@ internal sealed class PythonAndOrdoRingHarness(HostAndPort registry) : IAsyncDis
             if (!_clients.TryGetValue(node.Address, out var client))
             {
                 Assert.True(HostAndPort.TryParse(node.Address, out var address));
-                _clients.Add(node.Address, client = new ClassicProtocolClient(address, Timeout));
+                _clients.Add(node.Address, client = new LegacyProtocolClient(address, Timeout));
             }
 
             if (!await HasExpectedFingersAsync(client, table, node, cancellation))
@@ -120,7 +120,7 @@ internal sealed class PythonAndOrdoRingHarness(HostAndPort registry) : IAsyncDis
     }
 
     private static async Task<bool> HasExpectedFingersAsync(
-        ClassicProtocolClient client,
+        LegacyProtocolClient client,
         RegistryTable table,
         RegisteredNode node,
         CancellationToken cancellation
@@ -131,7 +131,7 @@ internal sealed class PythonAndOrdoRingHarness(HostAndPort registry) : IAsyncDis
             var response = await client.GetFingerTableAsync(cancellation);
             return response.Id == node.Id
                 && response.FingerTable.SequenceEqual(
-                    table.GetFingers(node).Select(finger => new ClassicNodeEntry(finger.Id, finger.Address).ToString())
+                    table.GetFingers(node).Select(finger => new LegacyNodeEntry(finger.Id, finger.Address).ToString())
                 );
         }
         catch (RpcException failure) when (failure.StatusCode == StatusCode.Unavailable)

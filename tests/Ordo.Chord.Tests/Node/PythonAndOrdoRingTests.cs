@@ -25,10 +25,10 @@ public sealed class PythonAndOrdoRingTests : IDisposable
         await using var ring = new PythonAndOrdoRingHarness(registry.Address);
         await ring.StartOrdoNodeAsync();
         await using var second = PythonPeer.Start("node", registry.Address, FreeAddress.Allocate());
-        await second.WaitForPropertyAsync("id", 26);
+        await second.WaitForJsonPropertyAsync("id", 26);
         await ring.StartOrdoNodeAsync();
         await using var fourth = PythonPeer.Start("node", registry.Address, FreeAddress.Allocate());
-        await fourth.WaitForPropertyAsync("id", 16);
+        await fourth.WaitForJsonPropertyAsync("id", 16);
         await ring.StartOrdoNodeAsync();
         await ring.WaitUntilStableAsync(5);
         var keys = await SaveKeysAsync(ring, 60);
@@ -108,7 +108,7 @@ public sealed class PythonAndOrdoRingTests : IDisposable
             {
                 var found = await client.FindAsync(key, CancellationToken);
                 Assert.Equal(
-                    (true, owner.Id, owner.Address, ClassicProtocolStrings.FormatKeyFound(key, owner.Id)),
+                    (true, owner.Id, owner.Address, LegacyProtocolStrings.FormatKeyFound(key, owner.Id)),
                     (found.State, found.Id, found.Addr, found.Message)
                 );
             }

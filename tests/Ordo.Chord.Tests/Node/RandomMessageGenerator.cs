@@ -110,7 +110,7 @@ internal sealed class RandomMessageGenerator(Random random)
             ? "too late"
             : CreateValue(
                 type,
-                parameter.Name == nameof(StoreEntry.RecentOperationIds) ? StoreEntry.MaxRecentOperations : 5
+                parameter.Name == nameof(StoreEntry.RecentOperationIds) ? StoreEntry.MaxRecentOperationIds : 5
             );
     }
 
@@ -118,7 +118,7 @@ internal sealed class RandomMessageGenerator(Random random)
     {
         if (type == typeof(RingId))
         {
-            return CreateId();
+            return CreateRingId();
         }
 
         if (type == typeof(NodeRef))
@@ -163,8 +163,8 @@ internal sealed class RandomMessageGenerator(Random random)
         };
     }
 
-    private RingId CreateId() =>
+    private RingId CreateRingId() =>
         new(new UInt128((ulong)random.NextInt64(), (ulong)random.NextInt64()), (uint)random.Next());
 
-    private NodeRef CreateNodeRef() => new(CreateId(), $"host-{random.Next(100)}:{random.Next(1, 65536)}");
+    private NodeRef CreateNodeRef() => new(CreateRingId(), $"host-{random.Next(100)}:{random.Next(1, 65536)}");
 }

@@ -14,7 +14,7 @@ namespace Ordo.Chord.Tests.Node;
 [Tier(TestTier.Integration)]
 public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output) : IDisposable
 {
-    private static readonly IdSpace Space = new(5, KeyHashAlgorithm.Adler32);
+    private static readonly IdSpace IdSpace = new(5, KeyHashAlgorithm.Adler32);
 
     /// <summary>
     /// A key for each place: letters only, since nodes of the reference take anything else for a place.
@@ -23,7 +23,7 @@ public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output
     [
         .. Enumerable
             .Range(0, 32)
-            .Select(id => EnumerateThreeLetterKeys().First(word => Space.HashKey(word) == Space.NumberToId(id))),
+            .Select(id => EnumerateThreeLetterKeys().First(word => IdSpace.HashKey(word) == IdSpace.NumberToId(id))),
     ];
 
     private readonly TemporaryFolder _directory = new();
@@ -39,17 +39,17 @@ public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output
         await using var ring = await RingHarness.StartWithRegistryAsync(registry.Address, 1);
         foreach (var key in Keys)
         {
-            Assert.True((await ring[0].ClassicClient.SaveAsync(key, $"text of {key}", CancellationToken)).State);
+            Assert.True((await ring[0].LegacyClient.SaveAsync(key, $"text of {key}", CancellationToken)).State);
         }
 
         // A node of the reference takes 25 and 26 from ours; then 3 to 16; ours takes 25 from one of the reference.
         var (second, fourth) = (FreeAddress.Allocate(), FreeAddress.Allocate());
         await using var python26 = PythonPeer.Start("reference", registry.Address, second);
-        await python26.WaitForPropertyAsync("id", 26);
+        await python26.WaitForJsonPropertyAsync("id", 26);
         await WaitUntilKeysFoundAsync(registry, "A node of the reference came", ring[0].Address, second);
         var ordo2 = await ring.AddNodeAsync(new Random(1));
         await using var python16 = PythonPeer.Start("reference", registry.Address, fourth);
-        await python16.WaitForPropertyAsync("id", 16);
+        await python16.WaitForJsonPropertyAsync("id", 16);
         await WaitUntilKeysFoundAsync(
             registry,
             "Another node of the reference came",
@@ -73,8 +73,8 @@ public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output
             [.. all.Except([ordo25.Address])]
         );
         python16.RequestStop();
-        await python16.WaitForPropertyAsync("left", 16);
-        await python16.WaitForPropertyAsync("saved", 14);
+        await python16.WaitForJsonPropertyAsync("left", 16);
+        await python16.WaitForJsonPropertyAsync("saved", 14);
         await WaitUntilKeysFoundAsync(
             registry,
             "One of the reference left, with ours behind it",
@@ -90,7 +90,7 @@ public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output
         await WaitUntilKeysFoundAsync(
             registry,
             "One of the reference was killed",
-            Keys.Where(key => Space.ToClassicId(Space.HashKey(key)) is not (25 or 26)),
+            Keys.Where(key => IdSpace.ToLegacyId(IdSpace.HashKey(key)) is not (25 or 26)),
             [.. ring.Nodes.Select(node => node.Address)]
         );
         Assert.All(ring.Nodes, node => Assert.Empty(node.UnexpectedErrorLines));
@@ -103,7 +103,7 @@ public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output
         await using var registry = PythonPeer.Start("ring", 5, address);
         await registry.ReadJsonLineAsync();
         await using var ring = await RingHarness.StartWithRegistryAsync(address, 4);
-        var ids = await Task.WhenAll(ring.Nodes.Select(node => node.GetClassicIdAsync()));
+        var ids = await Task.WhenAll(ring.Nodes.Select(node => node.GetLegacyIdAsync()));
         Assert.Equal([24, 26, 2, 16], ids);
         await ring.SaveKeysAsync(Keys, new Random(1));
         await RingWait.UntilAsync(
@@ -124,8 +124,8 @@ public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output
         );
 
         // It stumbles over the id of a node that it does not know: the node comes again.
-        using var client = new ClassicProtocolClient(address, RingWait.Timeout);
-        await client.DeregisterAsync(await ring[0].GetClassicIdAsync(), CancellationToken);
+        using var client = new LegacyProtocolClient(address, RingWait.Timeout);
+        await client.DeregisterAsync(await ring[0].GetLegacyIdAsync(), CancellationToken);
         await RingWait.UntilAsync(
             () => ring[0].ErrorLines.Length > 0,
             "The node does not notice that it was taken out."
@@ -137,7 +137,7 @@ public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output
     }
 
     [Fact]
-    public async Task Python_facade_client_works_with_the_registry_and_nodes()
+    public async Task Python_client_works_with_the_compatibility_services()
     {
         await using var registry = await RegistryHarness.StartAsync(_directory["data"]);
         await using var ring = await RingHarness.StartWithRegistryAsync(registry.Address, 6);
@@ -168,21 +168,21 @@ public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output
         params HostAndPort[] nodes
     )
     {
-        var clients = nodes.Select(node => new ClassicProtocolClient(node, RegistryHarness.CallTimeout)).ToList();
+        var clients = nodes.Select(node => new LegacyProtocolClient(node, RegistryHarness.CallTimeout)).ToList();
         var lastError = "";
         var elapsed = await RingWait.UntilAsync(
             async () =>
             {
                 foreach (var key in keys)
                 {
-                    var owner = registry.Table.FindSuccessor(Space.ToClassicId(Space.HashKey(key)));
+                    var owner = registry.Table.FindSuccessor(IdSpace.ToLegacyId(IdSpace.HashKey(key)));
                     foreach (var client in clients)
                     {
                         lastError =
-                            $"{key} at {Space.ToClassicId(Space.HashKey(key))} through {client.Address}: no answer";
+                            $"{key} at {IdSpace.ToLegacyId(IdSpace.HashKey(key))} through {client.Address}: no answer";
                         var found = await client.FindAsync(key, CancellationToken);
                         lastError =
-                            $"{key} at {Space.ToClassicId(Space.HashKey(key))} through {client.Address}: {found}, and not {owner}";
+                            $"{key} at {IdSpace.ToLegacyId(IdSpace.HashKey(key))} through {client.Address}: {found}, and not {owner}";
                         if (!found.State || found.Id != owner.Id || found.Addr != owner.Address)
                         {
                             return false;
@@ -200,7 +200,7 @@ public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output
 
     private static async Task RemoveAndSaveKeysAsync(HostAndPort[] nodes)
     {
-        var clients = nodes.Select(node => new ClassicProtocolClient(node, RegistryHarness.CallTimeout)).ToList();
+        var clients = nodes.Select(node => new LegacyProtocolClient(node, RegistryHarness.CallTimeout)).ToList();
         for (var i = 0; i < Keys.Length; i++)
         {
             var (first, second) = (clients[i % clients.Count], clients[(i + 1) % clients.Count]);

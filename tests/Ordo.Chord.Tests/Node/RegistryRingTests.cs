@@ -40,7 +40,7 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
         Assert.Equal("predecessor = 24, my id = 24, successor = 24", first.OutputLines[0]);
         Assert.Equal("predecessor = 24, my id = 25, successor = 26", last.OutputLines[0]);
 
-        var table = await first.ClassicClient.GetFingerTableAsync(CancellationToken);
+        var table = await first.LegacyClient.GetFingerTableAsync(CancellationToken);
         Assert.Equal(24, table.Id);
         Assert.Equal(
             [
@@ -52,7 +52,7 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
             ],
             table.FingerTable
         );
-        Assert.Equal("Node", await first.ClassicClient.GetConnectionTypeAsync(CancellationToken));
+        Assert.Equal("Node", await first.LegacyClient.GetConnectionTypeAsync(CancellationToken));
 
         foreach (var node in ring.Nodes)
         {
@@ -75,14 +75,14 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
         await using var registry = await RegistryHarness.StartAsync(_directory["data"]);
         await using var ring = await RingHarness.StartWithRegistryAsync(registry.Address, 2);
         var failure = await Assert.ThrowsAsync<RpcException>(() =>
-            ring[0].ClassicClient.RegisterAsync(FreeAddress.Allocate(), CancellationToken)
+            ring[0].LegacyClient.RegisterAsync(FreeAddress.Allocate(), CancellationToken)
         );
         Assert.Equal(
             (StatusCode.Unimplemented, "This is a node: register is for the registry."),
             (failure.StatusCode, failure.Status.Detail)
         );
         var response = await ring[0]
-            .ClassicClient.RequestKeyHandoverAsync(
+            .LegacyClient.RequestKeyHandoverAsync(
                 new deligate_input { Ids = { -1, 1_000, int.MaxValue, int.MinValue } },
                 CancellationToken
             );
@@ -217,7 +217,7 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
         );
         await ring.WaitUntilStableAsync();
         await RingWait.UntilAsync(() => ring.AreAllKeysReadableAsync(keys), () => "Keys are gone.");
-        var ids = await Task.WhenAll(ring.Nodes.Select(node => node.GetClassicIdAsync()));
+        var ids = await Task.WhenAll(ring.Nodes.Select(node => node.GetLegacyIdAsync()));
         Assert.Equal([2, 16, 24, 26], ids.Order());
     }
 
@@ -238,21 +238,21 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
 
     private static async Task AssertSaveFindRemoveAsync(NodeHarness node, string owner)
     {
-        var saved = await node.ClassicClient.SaveAsync("Kazan", "This is text for Kazan", CancellationToken);
+        var saved = await node.LegacyClient.SaveAsync("Kazan", "This is text for Kazan", CancellationToken);
         Assert.Equal((true, "24"), (saved.State, saved.Message));
-        var duplicate = await node.ClassicClient.SaveAsync("Kazan", "another", CancellationToken);
+        var duplicate = await node.LegacyClient.SaveAsync("Kazan", "another", CancellationToken);
         Assert.Equal((false, "24"), (duplicate.State, duplicate.Message));
-        var found = await node.ClassicClient.FindAsync("Kazan", CancellationToken);
+        var found = await node.LegacyClient.FindAsync("Kazan", CancellationToken);
         Assert.Equal(
             (true, 24, owner, "True, Kazan is saved in node 24"),
             (found.State, found.Id, found.Addr, found.Message)
         );
         Assert.Equal("This is text for Kazan", (await node.Client.GetAsync("Kazan", CancellationToken)).Text);
-        var removed = await node.ClassicClient.RemoveAsync("Kazan", CancellationToken);
+        var removed = await node.LegacyClient.RemoveAsync("Kazan", CancellationToken);
         Assert.Equal((true, "24"), (removed.State, removed.Message));
-        var absent = await node.ClassicClient.RemoveAsync("Kazan", CancellationToken);
+        var absent = await node.LegacyClient.RemoveAsync("Kazan", CancellationToken);
         Assert.Equal((false, "the key you are trying to remove doesn't exists"), (absent.State, absent.Message));
-        var notFound = await node.ClassicClient.FindAsync("Kazan", CancellationToken);
+        var notFound = await node.LegacyClient.FindAsync("Kazan", CancellationToken);
         Assert.Equal(
             (false, 24, owner, "False, Kazan does not exist in node 24"),
             (notFound.State, notFound.Id, notFound.Addr, notFound.Message)
@@ -263,7 +263,7 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
         RegistryServer.StartAsync(
             new RegistryOptions(address, 5, _directory[directoryName])
             {
-                DetectorOptions = RegistryHarness.LenientDetectorOptions,
+                FailureDetectorOptions = RegistryHarness.LenientDetectorOptions,
             },
             _ => { },
             _ => { }

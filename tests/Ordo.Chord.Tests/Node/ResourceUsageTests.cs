@@ -20,7 +20,7 @@ public sealed class ResourceUsageTests(ITestOutputHelper output) : IDisposable
     {
         var (ports, hosts) = await RunAndStopRingsAsync(graceful);
         await RingWait.UntilAsync(
-            () => !HasListener(ports) && CountConnections(ports) == 0,
+            () => !HasListener(ports) && CountTcpConnections(ports) == 0,
             "A port or a connection remains."
         );
         await RingWait.UntilAsync(
@@ -39,12 +39,12 @@ public sealed class ResourceUsageTests(ITestOutputHelper output) : IDisposable
     {
         await using var ring = await RingHarness.StartStandaloneAsync(6, new Random(1));
         var (start, initialCpuTime) = (TimeProvider.System.GetTimestamp(), Environment.CpuUsage.TotalTime);
-        var steps = ring.Nodes.Sum(node => node.Server.Host.EventLoopStepCount);
+        var steps = ring.Nodes.Sum(node => node.Server.NodeHost.EventLoopStepCount);
         await RingWait.UntilAsync(
             () => TimeProvider.System.GetElapsedTime(start) > TimeSpan.FromSeconds(2),
             "Time stands still."
         );
-        steps = ring.Nodes.Sum(node => node.Server.Host.EventLoopStepCount) - steps;
+        steps = ring.Nodes.Sum(node => node.Server.NodeHost.EventLoopStepCount) - steps;
         output.WriteLine(
             $"{steps} turns of 6 nodes and {(Environment.CpuUsage.TotalTime - initialCpuTime).TotalMilliseconds} ms of processor in 2 s, other tests included"
         );
@@ -66,7 +66,7 @@ public sealed class ResourceUsageTests(ITestOutputHelper output) : IDisposable
         {
             await ring.SaveKeysAsync(["a", "b", "c"], new Random(1));
             ports.UnionWith(ring.Nodes.Select(node => node.Address.Port));
-            hosts.AddRange(ring.Nodes.Select(node => new WeakReference(node.Server.Host)));
+            hosts.AddRange(ring.Nodes.Select(node => new WeakReference(node.Server.NodeHost)));
             while (graceful && ring.Nodes.Count > 0)
             {
                 await ring.LeaveNodeAsync(ring[0]);
@@ -85,7 +85,7 @@ public sealed class ResourceUsageTests(ITestOutputHelper output) : IDisposable
             .GetActiveTcpListeners()
             .Any(listener => ports.Contains(listener.Port));
 
-    private static int CountConnections(HashSet<int> ports) =>
+    private static int CountTcpConnections(HashSet<int> ports) =>
         IPGlobalProperties
             .GetIPGlobalProperties()
             .GetActiveTcpConnections()

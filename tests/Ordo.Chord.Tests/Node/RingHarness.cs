@@ -31,7 +31,7 @@ internal sealed class RingHarness : IAsyncDisposable
                 {
                     SeedAddress = seedAddress,
                     ReplicationFactor = replicas,
-                    VirtualNodes = virtualNodes,
+                    VirtualNodeCount = virtualNodes,
                 }
         );
         return ring.AddNodesAsync(nodeCount, random);
@@ -96,7 +96,7 @@ internal sealed class RingHarness : IAsyncDisposable
             .Select(node => node.Self)
             .OrderBy(node => node.Id)
             .ToArray();
-        var keyId = Nodes[0].Server.Host.Options.IdSpace.HashKey(key);
+        var keyId = Nodes[0].Server.NodeHost.Options.IdSpace.HashKey(key);
         return sortedNodes.FirstOrDefault(node => node.Id >= keyId) ?? sortedNodes[0];
     }
 
@@ -120,7 +120,7 @@ internal sealed class RingHarness : IAsyncDisposable
             foreach (var node in Nodes)
             {
                 var result = await node.Client.GetAsync(key, TestContext.Current.CancellationToken);
-                if (result.Text != $"text of {key}" || RingCodec.ToNode(result.Owner) != owner)
+                if (result.Text != $"text of {key}" || RingMessageCodec.ToNodeRef(result.Owner) != owner)
                 {
                     return false;
                 }

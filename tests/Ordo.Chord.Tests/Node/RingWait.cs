@@ -25,7 +25,7 @@ internal static class RingWait
         UntilAsync(() => Task.FromResult(condition()), () => failureMessage);
 
     /// <summary>Waits until somebody who is about to begin answers.</summary>
-    public static Task UntilReachableAsync(ClassicProtocolClient client) =>
+    public static Task UntilReachableAsync(LegacyProtocolClient client) =>
         UntilAsync(
             async () =>
             {

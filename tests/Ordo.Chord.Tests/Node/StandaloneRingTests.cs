@@ -96,14 +96,14 @@ public sealed class StandaloneRingTests
         );
         Assert.True((await ring[0].Client.PutAsync(longKey, longText, onlyIfAbsent: false, CancellationToken)).Saved);
         Assert.Equal(longText, (await ring[1].Client.GetAsync(longKey, CancellationToken)).Text);
-        Assert.True((await ring[2].ClassicClient.FindAsync(longKey, CancellationToken)).State);
+        Assert.True((await ring[2].LegacyClient.FindAsync(longKey, CancellationToken)).State);
 
         await AssertRejectedAsync(
             () => ring[1].Client.PutAsync("k", $"{longText}x", onlyIfAbsent: false, CancellationToken),
             "the text has 1048577 bytes, allowed are 1048576"
         );
         await AssertRejectedAsync(
-            () => ring[1].ClassicClient.SaveAsync("k", $"{longText}x", CancellationToken),
+            () => ring[1].LegacyClient.SaveAsync("k", $"{longText}x", CancellationToken),
             "the text has 1048577 bytes, allowed are 1048576"
         );
         await AssertRejectedAsync(
@@ -111,7 +111,7 @@ public sealed class StandaloneRingTests
             "the key has 65537 bytes, allowed are 65536"
         );
         await AssertRejectedAsync(
-            () => ring[1].ClassicClient.FindAsync($"{longKey}x", CancellationToken),
+            () => ring[1].LegacyClient.FindAsync($"{longKey}x", CancellationToken),
             "the key has 65537 bytes, allowed are 65536"
         );
         Assert.Equal(longText, (await ring[1].Client.GetAsync(longKey, CancellationToken)).Text);
@@ -185,7 +185,7 @@ public sealed class StandaloneRingTests
         await using var node = await NodeHarness.StartAsync(address => new NodeServerOptions(address)
         {
             IdBits = 1,
-            VirtualNodes = 8,
+            VirtualNodeCount = 8,
         });
         Assert.InRange((await node.GetNeighborsAsync()).Length, 1, 2);
         Assert.True((await node.Client.PutAsync("k", "t", onlyIfAbsent: true, CancellationToken)).Saved);

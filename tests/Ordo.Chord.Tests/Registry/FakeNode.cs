@@ -10,8 +10,8 @@ namespace Ordo.Chord.Tests.Registry;
 /// <summary>A node that only says who it is.</summary>
 internal sealed class FakeNode : ChordServices.ChordServicesBase, IAsyncDisposable
 {
-    private readonly TaskCompletionSource _firstProbe = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource _secondProbe = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _firstProbeSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _secondProbeSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly KestrelHost _server;
 
     private FakeNode(HostAndPort address) => (Address, _server) = (address, ChordListener.Create(address));
@@ -19,13 +19,13 @@ internal sealed class FakeNode : ChordServices.ChordServicesBase, IAsyncDisposab
     public HostAndPort Address { get; }
 
     /// <summary>What it says.</summary>
-    public int Id { get; set; }
+    public int ReportedId { get; set; }
 
     /// <summary>Completes when it has been asked who it is.</summary>
-    public Task FirstProbeReceived => _firstProbe.Task;
+    public Task FirstProbeReceived => _firstProbeSignal.Task;
 
     /// <summary>Completes when it has been asked once more: it has answered the first time then.</summary>
-    public Task SecondProbeReceived => _secondProbe.Task;
+    public Task SecondProbeReceived => _secondProbeSignal.Task;
 
     /// <summary>Completes what it answers, once it is set: until then it is silent.</summary>
     public Task ResponseGate { get; set; } = Task.CompletedTask;
@@ -40,13 +40,13 @@ internal sealed class FakeNode : ChordServices.ChordServicesBase, IAsyncDisposab
 
     public override async Task<gft_output> get_finger_table(gft_input request, ServerCallContext context)
     {
-        if (!_firstProbe.TrySetResult())
+        if (!_firstProbeSignal.TrySetResult())
         {
-            _secondProbe.TrySetResult();
+            _secondProbeSignal.TrySetResult();
         }
 
         await ResponseGate.WaitAsync(context.CancellationToken);
-        return new gft_output { Id = Id };
+        return new gft_output { Id = ReportedId };
     }
 
     public async ValueTask DisposeAsync()

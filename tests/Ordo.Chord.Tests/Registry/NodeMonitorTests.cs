@@ -31,7 +31,7 @@ public sealed class NodeMonitorTests : IDisposable
         }
 
         var table = await registry.WaitForTableAsync(table => table.Nodes.Count == 1);
-        Assert.Equal(liveNode.Id, table.Nodes[0].Id);
+        Assert.Equal(liveNode.ReportedId, table.Nodes[0].Id);
         var errorLine = await registry.WaitForErrorLineAsync(line =>
             line.StartsWith("node 26 at 127.0.0.1:", StringComparison.Ordinal)
         );
@@ -67,7 +67,7 @@ public sealed class NodeMonitorTests : IDisposable
         await using var other = await StartRegisteredNodeAsync(registry);
         await other.FirstProbeReceived;
         await using var lateNode = await FakeNode.StartAsync(address);
-        lateNode.Id = id;
+        lateNode.ReportedId = id;
         await lateNode.FirstProbeReceived;
         Assert.Equal(2, registry.Table.Nodes.Count);
     }
@@ -84,16 +84,16 @@ public sealed class NodeMonitorTests : IDisposable
         }
 
         await using var second = await FakeNode.StartAsync(address);
-        second.Id = (await registry.Client.RegisterAsync(address, TestContext.Current.CancellationToken)).Id;
+        second.ReportedId = (await registry.Client.RegisterAsync(address, TestContext.Current.CancellationToken)).Id;
         var table = await registry.WaitForTableAsync(table => table.Nodes.Count == 1);
-        Assert.Equal(second.Id, table.Nodes[0].Id);
-        Assert.NotEqual(24, second.Id);
+        Assert.Equal(second.ReportedId, table.Nodes[0].Id);
+        Assert.NotEqual(24, second.ReportedId);
     }
 
     private static async Task<FakeNode> StartRegisteredNodeAsync(RegistryHarness registry)
     {
         var node = await FakeNode.StartAsync();
-        node.Id = (await registry.Client.RegisterAsync(node.Address, TestContext.Current.CancellationToken)).Id;
+        node.ReportedId = (await registry.Client.RegisterAsync(node.Address, TestContext.Current.CancellationToken)).Id;
         return node;
     }
 

@@ -27,11 +27,11 @@ internal sealed class RegistryHarness : IAsyncDisposable
     private readonly CapturedLines _errorLines = new();
 
     private RegistryHarness(HostAndPort address) =>
-        (Address, Client) = (address, new ClassicProtocolClient(address, CallTimeout));
+        (Address, Client) = (address, new LegacyProtocolClient(address, CallTimeout));
 
     public HostAndPort Address { get; }
 
-    public ClassicProtocolClient Client { get; }
+    public LegacyProtocolClient Client { get; }
 
     public RegistryServer Server { get; private set; } = null!;
 
@@ -55,7 +55,7 @@ internal sealed class RegistryHarness : IAsyncDisposable
             var options = new RegistryOptions(registry.Address, bits, dataDirectory)
             {
                 ResetIfAllNodesDead = resetIfAllNodesDead,
-                DetectorOptions = detectorOptions ?? LenientDetectorOptions,
+                FailureDetectorOptions = detectorOptions ?? LenientDetectorOptions,
             };
             try
             {
@@ -97,7 +97,7 @@ internal sealed class RegistryHarness : IAsyncDisposable
         )?.Line;
 
     /// <summary>Registers a node on port 5001 + n, where nobody needs to listen.</summary>
-    public async Task<int> RegisterAsync(int index) =>
+    public async Task<int> RegisterNodeAsync(int index) =>
         (
             await Client.RegisterAsync(
                 new HostAndPort("127.0.0.1", 5001 + index),

@@ -20,7 +20,7 @@ public sealed class RegistryServerTests : IDisposable
         await using var registry = await StartRegistryAsync();
         for (var n = 0; n < 6; n++)
         {
-            await registry.RegisterAsync(n);
+            await registry.RegisterNodeAsync(n);
         }
 
         Assert.Equal(
@@ -66,7 +66,7 @@ public sealed class RegistryServerTests : IDisposable
     {
         await using var registry = await StartRegistryAsync(bits: 1);
         Assert.Equal("1", (await registry.Client.RegisterAsync(new HostAndPort("a", 1), CancellationToken)).M);
-        await registry.RegisterAsync(1);
+        await registry.RegisterNodeAsync(1);
         var rejected = await registry.Client.RegisterAsync(new HostAndPort("a", 3), CancellationToken);
         Assert.Equal((-1, "The chord is currently full"), (rejected.Id, rejected.M));
         Assert.Equal(2, registry.OutputLines.Length);
@@ -76,7 +76,7 @@ public sealed class RegistryServerTests : IDisposable
     public async Task Deregister_succeeds_only_once()
     {
         await using var registry = await StartRegistryAsync();
-        await registry.RegisterAsync(0);
+        await registry.RegisterNodeAsync(0);
         var firstResponse = await registry.Client.DeregisterAsync(24, CancellationToken);
         Assert.Equal((true, "Node 24 was deleted successfully"), (firstResponse.State, firstResponse.Message));
         var secondResponse = await registry.Client.DeregisterAsync(24, CancellationToken);
@@ -92,7 +92,7 @@ public sealed class RegistryServerTests : IDisposable
     public async Task An_unknown_id_is_not_found(int id)
     {
         await using var registry = await StartRegistryAsync();
-        await registry.RegisterAsync(0);
+        await registry.RegisterNodeAsync(0);
         var failure = await Assert.ThrowsAsync<RpcException>(() =>
             registry.Client.PopulateFingerTableAsync(id, CancellationToken)
         );
@@ -117,7 +117,7 @@ public sealed class RegistryServerTests : IDisposable
             registry.Client.RegisterAsync(new HostAndPort(host, port), CancellationToken)
         );
         Assert.Equal((StatusCode.InvalidArgument, detail), (failure.StatusCode, failure.Status.Detail));
-        Assert.Equal(24, await registry.RegisterAsync(0));
+        Assert.Equal(24, await registry.RegisterNodeAsync(0));
     }
 
     [Fact]
@@ -143,10 +143,10 @@ public sealed class RegistryServerTests : IDisposable
     public async Task Concurrent_registrations_get_distinct_IDs()
     {
         await using var registry = await StartRegistryAsync(bits: 8);
-        var ids = await Task.WhenAll(Enumerable.Range(0, 256).Select(registry.RegisterAsync));
+        var ids = await Task.WhenAll(Enumerable.Range(0, 256).Select(registry.RegisterNodeAsync));
         Assert.Equal(Enumerable.Range(0, 256), ids.Order());
         Assert.Equal(256, registry.OutputLines.Length);
-        Assert.Equal(-1, await registry.RegisterAsync(256));
+        Assert.Equal(-1, await registry.RegisterNodeAsync(256));
     }
 
     [Fact]
@@ -154,16 +154,16 @@ public sealed class RegistryServerTests : IDisposable
     {
         await using (var registry = await StartRegistryAsync())
         {
-            await Task.WhenAll(registry.RegisterAsync(0), registry.RegisterAsync(1));
-            await registry.RegisterAsync(2);
+            await Task.WhenAll(registry.RegisterNodeAsync(0), registry.RegisterNodeAsync(1));
+            await registry.RegisterNodeAsync(2);
             await registry.Client.DeregisterAsync(26, CancellationToken);
         }
 
         await using var restarted = await StartRegistryAsync();
         Assert.Equal([24, 2], restarted.Table.Nodes.Select(node => node.Id));
         Assert.Equal(4ul, restarted.Table.Version);
-        Assert.Equal(16, await restarted.RegisterAsync(3));
-        Assert.Equal(31, await restarted.RegisterAsync(4));
+        Assert.Equal(16, await restarted.RegisterNodeAsync(3));
+        Assert.Equal(31, await restarted.RegisterNodeAsync(4));
     }
 
     [Fact]
@@ -171,7 +171,7 @@ public sealed class RegistryServerTests : IDisposable
     {
         await using (var registry = await StartRegistryAsync())
         {
-            await registry.RegisterAsync(0);
+            await registry.RegisterNodeAsync(0);
         }
 
         await using var restarted = await RegistryHarness.StartAsync(
@@ -183,7 +183,7 @@ public sealed class RegistryServerTests : IDisposable
             $"no node of the ring in '{_directory["data"]}' answers: a new ring begins.",
             Assert.Single(restarted.ErrorLines)
         );
-        Assert.Equal(12, await restarted.RegisterAsync(0));
+        Assert.Equal(12, await restarted.RegisterNodeAsync(0));
     }
 
     [Fact]
@@ -192,8 +192,8 @@ public sealed class RegistryServerTests : IDisposable
         await using var node = await FakeNode.StartAsync();
         await using (var registry = await StartRegistryAsync())
         {
-            await registry.RegisterAsync(0);
-            node.Id = (await registry.Client.RegisterAsync(node.Address, CancellationToken)).Id;
+            await registry.RegisterNodeAsync(0);
+            node.ReportedId = (await registry.Client.RegisterAsync(node.Address, CancellationToken)).Id;
         }
 
         await using var restarted = await RegistryHarness.StartAsync(_directory["data"], resetIfAllNodesDead: true);
@@ -206,7 +206,7 @@ public sealed class RegistryServerTests : IDisposable
         await using var node = await FakeNode.StartAsync();
         await using (var registry = await StartRegistryAsync())
         {
-            node.Id = 1 + (await registry.Client.RegisterAsync(node.Address, CancellationToken)).Id;
+            node.ReportedId = 1 + (await registry.Client.RegisterAsync(node.Address, CancellationToken)).Id;
         }
 
         await using var restarted = await RegistryHarness.StartAsync(
@@ -222,7 +222,7 @@ public sealed class RegistryServerTests : IDisposable
     {
         await using (var registry = await StartRegistryAsync())
         {
-            await registry.RegisterAsync(0);
+            await registry.RegisterNodeAsync(0);
         }
 
         var failure = await Assert.ThrowsAsync<CommandException>(() => StartRegistryAsync(bits: 6));
@@ -237,7 +237,7 @@ public sealed class RegistryServerTests : IDisposable
     {
         await using (var registry = await StartRegistryAsync())
         {
-            await registry.RegisterAsync(0);
+            await registry.RegisterNodeAsync(0);
         }
 
         var file = Path.Combine(_directory["data"], "table");

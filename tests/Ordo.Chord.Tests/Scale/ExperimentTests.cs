@@ -14,7 +14,7 @@ public sealed class ExperimentTests
     private const ulong Seed = 1;
 
     private static readonly int NodeCount = TestRun.ChooseRoundCountByTier(defaultTier: 200, higherTiers: 500);
-    private static readonly Ordo.Chord.Simulator.Experiments.ExperimentSettings SmallScale = new(
+    private static readonly Ordo.Chord.Simulator.Experiments.ExperimentSettings SmallRingSettings = new(
         NodeCount,
         Seed,
         TextWriter.Null
@@ -62,17 +62,20 @@ public sealed class ExperimentTests
         Assert.Equal(RenderPage(), RenderPage());
 
         static string RenderPage() =>
-            ExperimentReport.FormatMarkdown(SmallScale, [new PathLengthExperiment().Run(SmallScale)]);
+            ExperimentReportWriter.FormatMarkdown(
+                SmallRingSettings,
+                [new PathLengthExperiment().Run(SmallRingSettings)]
+            );
     }
 
     private static ReportSection RunAndVerify(Experiment experiment, int targetCount)
     {
-        var section = experiment.Run(SmallScale);
-        var page = ExperimentReport.FormatMarkdown(SmallScale, [section]);
+        var section = experiment.Run(SmallRingSettings);
+        var page = ExperimentReportWriter.FormatMarkdown(SmallRingSettings, [section]);
 
         Assert.Equal(targetCount, section.Criteria.Count);
         Assert.All(section.Criteria, target =>
-            Assert.True(target.IsMet, $"seed {Seed}, {target.Description}: {target.Measured}, not {target.Target}")
+            Assert.True(target.IsMet, $"seed {Seed}, {target.Description}: {target.MeasuredValue}, not {target.Target}")
         );
         Assert.All(section.Tables, table =>
             Assert.All(table.Rows, row => Assert.Equal(table.Headers.Count, row.Count))

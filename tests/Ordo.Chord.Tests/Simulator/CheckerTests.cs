@@ -17,7 +17,7 @@ public sealed class CheckerTests
         var ring = new SimulatedRingHarness();
         var nodes = ring.CreateNodes(5);
         Assert.Null(ring.RingViolation);
-        nodes[0].ChordNode.RoutingTable.Remove(nodes[0].ChordNode.RoutingTable.Successor);
+        nodes[0].ChordNode.RoutingTable.RemoveNode(nodes[0].ChordNode.RoutingTable.Successor);
         Assert.Contains(
             "behind it instead of",
             new SingleRingChecker().Validate(new GlobalRingState(ring.World)),
@@ -146,7 +146,7 @@ public sealed class CheckerTests
             ring.World,
             ChurnProfile.CreateRandom(1) with
             {
-                Options = ring.World.Options,
+                ChordOptions = ring.World.Options,
                 VirtualNodesPerHost = 1,
             }
         ).LeaveImmediatelyAfterJoin();

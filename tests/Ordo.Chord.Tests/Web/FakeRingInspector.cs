@@ -10,10 +10,10 @@ namespace Ordo.Chord.Tests.Web;
 internal sealed class FakeRingInspector : IRingInspector
 {
     private readonly Lock _lock = new();
-    private readonly IdSpace _space;
+    private readonly IdSpace _idSpace;
     private readonly Dictionary<RingId, (string Address, long Keys, string State)> _nodes = [];
-    private readonly Dictionary<string, string> _texts = [];
-    private readonly RingId _self;
+    private readonly Dictionary<string, string> _textsByKey = [];
+    private readonly RingId _selfId;
     private List<RingId> _sortedIds;
 
     /// <summary>
@@ -27,8 +27,8 @@ internal sealed class FakeRingInspector : IRingInspector
 
     private FakeRingInspector(IdSpace space, IReadOnlyList<RingId> nodes)
     {
-        _space = space;
-        _self = nodes[0];
+        _idSpace = space;
+        _selfId = nodes[0];
         for (var index = 0; index < nodes.Count; index++)
         {
             _nodes[nodes[index]] = ($"127.0.0.1:{20000 + index}", 0, NodeSummary.LiveState);
@@ -41,7 +41,7 @@ internal sealed class FakeRingInspector : IRingInspector
     public int GetRingCallCount { get; private set; }
 
     /// <summary>What the next pictures say is wrong.</summary>
-    public string? Error { get; set; }
+    public string? RingInfoError { get; set; }
 
     /// <summary>What looking at the ring fails with.</summary>
     public Exception? ExceptionToThrow { get; set; }
@@ -53,22 +53,22 @@ internal sealed class FakeRingInspector : IRingInspector
             [.. Enumerable.Range(0, count).Select(index => IdSpace.Sha1.HashNodeAddress($"10.0.0.1:{index}", 0))]
         );
 
-    public string FormatId(int number) => _space.NumberToId(number).ToString();
+    public string FormatId(int number) => _idSpace.NumberToId(number).ToString();
 
     public void AddNode(int number, string address, long keys = 0) =>
-        SetNode(_space.NumberToId(number), (address, keys, NodeSummary.LiveState));
+        SetNode(_idSpace.NumberToId(number), (address, keys, NodeSummary.LiveState));
 
     public void MarkUnresponsive(int number) =>
         SetNode(
-            _space.NumberToId(number),
-            (_nodes[_space.NumberToId(number)].Address, 0, NodeSummary.UnresponsiveState)
+            _idSpace.NumberToId(number),
+            (_nodes[_idSpace.NumberToId(number)].Address, 0, NodeSummary.UnresponsiveState)
         );
 
     public void RemoveNode(int number)
     {
         lock (_lock)
         {
-            _nodes.Remove(_space.NumberToId(number));
+            _nodes.Remove(_idSpace.NumberToId(number));
             _sortedIds = [.. _nodes.Keys.Order()];
         }
     }
@@ -78,8 +78,8 @@ internal sealed class FakeRingInspector : IRingInspector
     {
         lock (_lock)
         {
-            _texts[key] = text;
-            var owner = FindSuccessor(_space.HashKey(key));
+            _textsByKey[key] = text;
+            var owner = FindSuccessor(_idSpace.HashKey(key));
             var (address, keys, state) = _nodes[owner];
             _nodes[owner] = (address, keys + 1, state);
         }
@@ -97,21 +97,21 @@ internal sealed class FakeRingInspector : IRingInspector
             GetRingCallCount++;
             var nodes = _sortedIds.Select(id => new NodeSummary(
                 id.ToString(),
-                _space.FormatId(id),
+                _idSpace.FormatId(id),
                 id.RingFraction,
                 _nodes[id].Address,
                 _nodes[id].Keys,
-                CountReplicas(id),
+                CountReplicatedKeys(id),
                 _nodes[id].State
             ));
             return Task.FromResult(
                 new RingInfo(
-                    _self.ToString(),
-                    _space.Bits,
-                    _space.HashAlgorithm == KeyHashAlgorithm.Adler32 ? "registry" : "ring",
+                    _selfId.ToString(),
+                    _idSpace.Bits,
+                    _idSpace.HashAlgorithm == KeyHashAlgorithm.Adler32 ? "registry" : "ring",
                     3,
                     [.. nodes],
-                    Error
+                    RingInfoError
                 )
             );
         }
@@ -134,13 +134,13 @@ internal sealed class FakeRingInspector : IRingInspector
             return Task.FromResult<NodeDetails?>(
                 new NodeDetails(
                     id,
-                    _space.FormatId(node),
+                    _idSpace.FormatId(node),
                     nodeState.Address,
                     predecessor.ToString(),
                     [.. successors],
                     ComputeFingers(node),
                     nodeState.Keys,
-                    CountReplicas(node),
+                    CountReplicatedKeys(node),
                     predecessor.RingFraction,
                     "ordo"
                 )
@@ -152,15 +152,15 @@ internal sealed class FakeRingInspector : IRingInspector
     {
         lock (_lock)
         {
-            var keyId = _space.HashKey(key);
+            var keyId = _idSpace.HashKey(key);
             var owner = FindSuccessor(keyId);
-            var path = new List<RingId> { _self };
+            var path = new List<RingId> { _selfId };
             while (path[^1] != owner)
             {
                 var current = path[^1];
                 var precedingFingers = Enumerable
-                    .Range(0, _space.Bits)
-                    .Select(index => FindSuccessor(_space.GetFingerStart(current, index)))
+                    .Range(0, _idSpace.Bits)
+                    .Select(index => FindSuccessor(_idSpace.GetFingerStart(current, index)))
                     .Where(node => node.IsBetween(current, keyId));
                 path.Add(
                     precedingFingers.Any()
@@ -169,11 +169,11 @@ internal sealed class FakeRingInspector : IRingInspector
                 );
             }
 
-            var found = _texts.TryGetValue(key, out var text);
+            var found = _textsByKey.TryGetValue(key, out var text);
             return Task.FromResult(
                 new LookupInfo(
                     key,
-                    _space.FormatId(keyId),
+                    _idSpace.FormatId(keyId),
                     keyId.RingFraction,
                     [.. path.Select(node => node.ToString())],
                     owner.ToString(),
@@ -197,9 +197,9 @@ internal sealed class FakeRingInspector : IRingInspector
     private List<FingerInfo> ComputeFingers(RingId node)
     {
         var fingers = new List<FingerInfo>();
-        for (var index = 0; index < _space.Bits; index++)
+        for (var index = 0; index < _idSpace.Bits; index++)
         {
-            var start = _space.GetFingerStart(node, index);
+            var start = _idSpace.GetFingerStart(node, index);
             var target = FindSuccessor(start).ToString();
             if (fingers.Count > 0 && fingers[^1].Node == target)
             {
@@ -224,6 +224,6 @@ internal sealed class FakeRingInspector : IRingInspector
     private RingId GetNodeAtOffset(RingId node, int steps) =>
         _sortedIds[(_sortedIds.BinarySearch(node) + steps + (3 * _sortedIds.Count)) % _sortedIds.Count];
 
-    private long CountReplicas(RingId node) =>
+    private long CountReplicatedKeys(RingId node) =>
         Enumerable.Range(1, Math.Min(2, _nodes.Count - 1)).Sum(steps => _nodes[GetNodeAtOffset(node, -steps)].Keys);
 }

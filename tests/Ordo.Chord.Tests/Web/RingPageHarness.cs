@@ -8,16 +8,16 @@ namespace Ordo.Chord.Tests.Web;
 /// </summary>
 internal sealed class RingPageHarness : IAsyncDisposable
 {
-    private readonly BrowserErrorCollector _browserErrors;
-    private readonly FakeRingInspector _ring;
-    private WebHostHarness _host;
+    private readonly BrowserErrorCollector _browserErrorCollector;
+    private readonly FakeRingInspector _ringInspector;
+    private WebHostHarness _webHost;
 
     private RingPageHarness(WebHostHarness host, FakeRingInspector ring, IPage page)
     {
-        _host = host;
-        _ring = ring;
+        _webHost = host;
+        _ringInspector = ring;
         Page = page;
-        _browserErrors = new BrowserErrorCollector(page);
+        _browserErrorCollector = new BrowserErrorCollector(page);
     }
 
     public IPage Page { get; }
@@ -33,7 +33,7 @@ internal sealed class RingPageHarness : IAsyncDisposable
     {
         var page = await chromium.NewPageAsync(options);
         var harness = new RingPageHarness(await WebHostHarness.StartAsync(ring), ring, page);
-        await page.GotoAsync(harness._host.Address.AbsoluteUri);
+        await page.GotoAsync(harness._webHost.Address.AbsoluteUri);
         return harness;
     }
 
@@ -41,13 +41,14 @@ internal sealed class RingPageHarness : IAsyncDisposable
     public ILocator Locate(string selector) => Page.Locator(selector);
 
     /// <summary>A node of the picture.</summary>
-    public ILocator LocateNode(int number) => Locate($"#ring circle[data-node='{_ring.FormatId(number)}']");
+    public ILocator LocateNode(int number) => Locate($"#ring circle[data-node='{_ringInspector.FormatId(number)}']");
 
     /// <summary>What is written beside a node of the picture.</summary>
-    public ILocator LocateLabel(int number) => Locate($"#ring text[data-node='{_ring.FormatId(number)}']");
+    public ILocator LocateNodeLabel(int number) => Locate($"#ring text[data-node='{_ringInspector.FormatId(number)}']");
 
     /// <summary>A node of the list.</summary>
-    public ILocator LocateButton(int number) => Locate($"#nodes button[data-node='{_ring.FormatId(number)}']");
+    public ILocator LocateNodeButton(int number) =>
+        Locate($"#nodes button[data-node='{_ringInspector.FormatId(number)}']");
 
     /// <summary>Types a key and asks for its way.</summary>
     public async Task LookupAsync(string key)
@@ -59,19 +60,20 @@ internal sealed class RingPageHarness : IAsyncDisposable
     /// <summary>
     /// Stops the node behind the page. From here on the browser may complain of requests that nobody answers.
     /// </summary>
-    public async Task StopHostAsync()
+    public async Task StopWebHostAsync()
     {
-        _browserErrors.IgnoreNetworkErrors = true;
-        await _host.DisposeAsync();
+        _browserErrorCollector.IgnoreNetworkErrors = true;
+        await _webHost.DisposeAsync();
     }
 
     /// <summary>Starts it again at the same port.</summary>
-    public async Task StartHostAsync() => _host = await WebHostHarness.StartAsync(_ring, fixedPort: _host.Port);
+    public async Task StartWebHostAsync() =>
+        _webHost = await WebHostHarness.StartAsync(_ringInspector, fixedPort: _webHost.Port);
 
     public async ValueTask DisposeAsync()
     {
         await Page.Context.CloseAsync();
-        await _host.DisposeAsync();
-        _browserErrors.AssertNoErrors();
+        await _webHost.DisposeAsync();
+        _browserErrorCollector.AssertNoErrors();
     }
 }

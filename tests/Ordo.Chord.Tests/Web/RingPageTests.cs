@@ -23,7 +23,7 @@ public sealed class RingPageTests(ChromiumFixture chromium) : IClassFixture<Chro
         await Expect(page.NodeCircles).ToHaveCountAsync(6);
         foreach (var node in NodeIds)
         {
-            await Expect(page.LocateLabel(node)).ToHaveTextAsync(node == 24 ? "241 key" : $"{node}0 keys");
+            await Expect(page.LocateNodeLabel(node)).ToHaveTextAsync(node == 24 ? "241 key" : $"{node}0 keys");
         }
 
         await Expect(page.Locate("#summary"))
@@ -107,15 +107,15 @@ public sealed class RingPageTests(ChromiumFixture chromium) : IClassFixture<Chro
     public async Task Node_list_supports_keyboard_navigation()
     {
         await using var page = await RingPageHarness.OpenAsync(chromium, new FakeRingInspector(5, NodeIds));
-        await page.LocateButton(24).FocusAsync();
+        await page.LocateNodeButton(24).FocusAsync();
         await page.Page.Keyboard.PressAsync("ArrowDown");
-        await Expect(page.LocateButton(25)).ToBeFocusedAsync();
+        await Expect(page.LocateNodeButton(25)).ToBeFocusedAsync();
         await page.Page.Keyboard.PressAsync("Enter");
         await Expect(page.Locate("#details-title")).ToHaveTextAsync("Node 25");
-        await Expect(page.LocateButton(25)).ToHaveAttributeAsync("aria-pressed", "true");
+        await Expect(page.LocateNodeButton(25)).ToHaveAttributeAsync("aria-pressed", "true");
         await page.Page.Keyboard.PressAsync("End");
-        await Expect(page.LocateButton(31)).ToBeFocusedAsync();
-        await Expect(page.LocateButton(31)).ToHaveAccessibleNameAsync("Node 31, 127.0.0.1:20004, 0 keys, live");
+        await Expect(page.LocateNodeButton(31)).ToBeFocusedAsync();
+        await Expect(page.LocateNodeButton(31)).ToHaveAccessibleNameAsync("Node 31, 127.0.0.1:20004, 0 keys, live");
     }
 
     [Fact]
@@ -134,10 +134,10 @@ public sealed class RingPageTests(ChromiumFixture chromium) : IClassFixture<Chro
     [Fact]
     public async Task Shows_and_clears_a_ring_error()
     {
-        var ring = new FakeRingInspector(5, NodeIds) { Error = "Node 26 did not tell its successor." };
+        var ring = new FakeRingInspector(5, NodeIds) { RingInfoError = "Node 26 did not tell its successor." };
         await using var page = await RingPageHarness.OpenAsync(chromium, ring);
         await Expect(page.Locate("#error")).ToHaveTextAsync("Node 26 did not tell its successor.");
-        ring.Error = null;
+        ring.RingInfoError = null;
         await Expect(page.Locate("#error")).ToBeHiddenAsync();
     }
 
@@ -147,13 +147,13 @@ public sealed class RingPageTests(ChromiumFixture chromium) : IClassFixture<Chro
         var ring = new FakeRingInspector(5, NodeIds);
         await using var page = await RingPageHarness.OpenAsync(chromium, ring);
         await Expect(page.Locate("#state")).ToHaveTextAsync("live");
-        await page.StopHostAsync();
+        await page.StopWebHostAsync();
         await Expect(page.Locate("#state")).ToHaveTextAsync("connection lost, trying again …");
         await page.LookupAsync("Kazan");
         await Expect(page.Locate("#result"))
             .ToHaveTextAsync("The node does not answer. Try again when the page is live.");
         ring.AddNode(9, "127.0.0.1:20009");
-        await page.StartHostAsync();
+        await page.StartWebHostAsync();
         await Expect(page.Locate("#state")).ToHaveTextAsync("live");
         await Expect(page.LocateNode(9)).ToHaveCountAsync(1);
         await Expect(page.Locate("#log")).ToContainTextAsync("connected again");

@@ -14,21 +14,21 @@ public sealed partial class WebEndpointsTests : IAsyncLifetime
     /// </summary>
     private const int RegexTimeoutMs = 60_000;
 
-    private readonly FakeRingInspector _ring = new(5, 24, 26, 2, 16, 31, 25);
-    private readonly ManualTimeProvider _time = new();
+    private readonly FakeRingInspector _ringInspector = new(5, 24, 26, 2, 16, 31, 25);
+    private readonly ManualTimeProvider _timeProvider = new();
     private readonly HttpClient _client = new();
-    private WebHostHarness _host = null!;
+    private WebHostHarness _webHost = null!;
 
     public async ValueTask InitializeAsync()
     {
-        _host = await WebHostHarness.StartAsync(_ring, _time);
-        _client.BaseAddress = _host.Address;
+        _webHost = await WebHostHarness.StartAsync(_ringInspector, _timeProvider);
+        _client.BaseAddress = _webHost.Address;
     }
 
     public async ValueTask DisposeAsync()
     {
         _client.Dispose();
-        await _host.DisposeAsync();
+        await _webHost.DisposeAsync();
     }
 
     [Fact]
@@ -89,11 +89,11 @@ public sealed partial class WebEndpointsTests : IAsyncLifetime
     [Fact]
     public async Task Ring_node_and_lookup_endpoints_return_camel_case_JSON()
     {
-        _ring.SaveKey("\"<b>🦊", "a text");
+        _ringInspector.SaveKey("\"<b>🦊", "a text");
         Assert.Equal(6, (await GetJsonAsync("/api/ring")).GetProperty("nodes").GetArrayLength());
-        var node = await GetJsonAsync($"/api/node/{_ring.FormatId(24).ToUpperInvariant()}");
+        var node = await GetJsonAsync($"/api/node/{_ringInspector.FormatId(24).ToUpperInvariant()}");
         Assert.Equal(
-            ("24", _ring.FormatId(16), 0.5),
+            ("24", _ringInspector.FormatId(16), 0.5),
             (
                 node.GetProperty("label").GetString(),
                 node.GetProperty("predecessor").GetString(),
@@ -153,9 +153,9 @@ public sealed partial class WebEndpointsTests : IAsyncLifetime
     public async Task Concurrent_requests_share_one_ring_query()
     {
         await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => GetJsonAsync("/api/ring")));
-        Assert.Equal(1, _ring.GetRingCallCount);
-        _ring.AddNode(9, "127.0.0.1:20009");
-        _time.Advance(TimeSpan.FromSeconds(0.5));
+        Assert.Equal(1, _ringInspector.GetRingCallCount);
+        _ringInspector.AddNode(9, "127.0.0.1:20009");
+        _timeProvider.Advance(TimeSpan.FromSeconds(0.5));
         Assert.Equal(7, (await GetJsonAsync("/api/ring")).GetProperty("nodes").GetArrayLength());
     }
 

@@ -12,7 +12,7 @@ public sealed class FilesNodeTests
     {
         _cluster.StartServers(0, 1, 2);
 
-        Assert.Equal(2, _cluster.Leader);
+        Assert.Equal(2, _cluster.LeaderId);
         Assert.Contains((0, 2, new ElectionRequest(new ElectionRank(0, default))), _cluster.SentMessages);
         Assert.Contains((2, 0, new HigherRankResponse(new ElectionRank(2, default))), _cluster.SentMessages);
         Assert.Contains((0, 2, new LowerRankResponse(new ElectionRank(0, default))), _cluster.SentMessages);
@@ -20,7 +20,11 @@ public sealed class FilesNodeTests
             (
                 2,
                 0,
-                new CoordinatorMessage(new ElectionRank(2, default), IsEstablished: false, _cluster.GetLeaderToken(2))
+                new CoordinatorMessage(
+                    new ElectionRank(2, default),
+                    IsLeaderEstablished: false,
+                    _cluster.GetLeaderToken(2)
+                )
             ),
             _cluster.SentMessages
         );
@@ -38,7 +42,7 @@ public sealed class FilesNodeTests
         _cluster.KillServer(2);
         _cluster.RunForSeconds(seconds: 2);
 
-        Assert.Equal(0, _cluster.Leader);
+        Assert.Equal(0, _cluster.LeaderId);
         Assert.Contains("READING", _cluster.ExecuteCommand(1, "read a"));
     }
 
@@ -261,7 +265,7 @@ public sealed class FilesNodeTests
         _cluster.ShouldDropMessage = (_, _, message) => message is NewLeader;
         _cluster.StartServers(0);
         Assert.Contains(_cluster.SentMessages, sent =>
-            sent is (2, 0, TransactionCommit { Transaction.Command.Text: "new" })
+            sent is (2, 0, TransactionCommit { Transaction.Command.TextToAppend: "new" })
         );
         Assert.Equal("SERVER: READING FILE 'a':\n", _cluster.ExecuteCommand(0, "read a"));
         _cluster.KillServer(0);

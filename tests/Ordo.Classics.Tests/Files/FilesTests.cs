@@ -82,7 +82,7 @@ public sealed class FilesTests : IAsyncDisposable
             [@"""SERVER: READING FILE 'a':\none\n""", @"""SERVER: READING FILE 'b':\n"""],
             await SendWithPythonClientAsync(leader, "read a", "read b")
         );
-        Assert.Matches(@"^create a \d+ \d+\nappend a one \d+ \d+\ncreate b \d+ \d+\n", ReadHistory(leader));
+        Assert.Matches(@"^create a \d+ \d+\nappend a one \d+ \d+\ncreate b \d+ \d+\n", ReadHistoryFile(leader));
     }
 
     [Fact]
@@ -98,14 +98,14 @@ public sealed class FilesTests : IAsyncDisposable
         await Eventually.TrueAsync("all servers have written the change", () =>
             Enumerable
                 .Range(0, 3)
-                .All(server => File.Exists(_folder[$"server_{server}.history"]) && ReadHistory(server) != "")
+                .All(server => File.Exists(_folder[$"server_{server}.history"]) && ReadHistoryFile(server) != "")
         );
 
         var leader =
             servers.OutputLines.Last(line => line.Contains(LeaderLinePrefix, StringComparison.Ordinal))[^1] - '0';
         UnixProcess.Kill(
             UnixProcess
-                .GetDescendants(servers.Id)
+                .GetDescendantProcessIds(servers.ProcessId)
                 .Single(child =>
                     UnixProcess.GetCommandLine(child).Contains($"classic files {leader} ", StringComparison.Ordinal)
                 )
@@ -133,14 +133,14 @@ public sealed class FilesTests : IAsyncDisposable
         await StartServersAsync(0, 1, 2);
         var leader = _servers[0]!.OutputLines.Last(IsLeaderLine)[^1] - '0';
 
-        UnixProcess.Suspend(_servers[leader]!.Id);
+        UnixProcess.Suspend(_servers[leader]!.ProcessId);
         try
         {
             await CreateFileAsync((leader + 1) % 3, "a");
         }
         finally
         {
-            UnixProcess.Resume(_servers[leader]!.Id);
+            UnixProcess.Resume(_servers[leader]!.ProcessId);
         }
 
         await CreateFileAsync(leader, "b");
@@ -164,7 +164,7 @@ public sealed class FilesTests : IAsyncDisposable
 
         await StartServersAsync(1, 2);
         Assert.Equal([@"""SERVER: READING FILE 'a':\none\n"""], await SendWithPythonClientAsync(2, "read a"));
-        Assert.Equal(ReadHistory(0), File.ReadAllText(_folder["server_2.history.old1"]));
+        Assert.Equal(ReadHistoryFile(0), File.ReadAllText(_folder["server_2.history.old1"]));
     }
 
     [Fact]
@@ -220,7 +220,7 @@ public sealed class FilesTests : IAsyncDisposable
         var contents = string.Concat(Enumerable.Repeat($"{text}\n", 20_000));
         Assert.Equal($"SERVER: READING FILE 'large':\n{contents}", await SendCommandOverTcpAsync(2, "read large"));
         await CreateFileAsync(2, "new");
-        Assert.StartsWith(File.ReadAllText(_folder["old.history"]) + "create new ", ReadHistory(2));
+        Assert.StartsWith(File.ReadAllText(_folder["old.history"]) + "create new ", ReadHistoryFile(2));
     }
 
     [Fact]
@@ -462,7 +462,7 @@ public sealed class FilesTests : IAsyncDisposable
 
     private int ClientPort(int server) => ServerPort(server) + 2;
 
-    private string ReadHistory(int server) => File.ReadAllText(_folder[$"server_{server}.history"]);
+    private string ReadHistoryFile(int server) => File.ReadAllText(_folder[$"server_{server}.history"]);
 
     private void DeleteDataDirectories(params int[] servers)
     {
@@ -551,5 +551,7 @@ public sealed class FilesTests : IAsyncDisposable
         );
 
     private Task WaitForEqualHistoriesAsync(params int[] servers) =>
-        Eventually.TrueAsync("the history files are equal", () => servers.Select(ReadHistory).Distinct().Count() == 1);
+        Eventually.TrueAsync("the history files are equal", () =>
+            servers.Select(ReadHistoryFile).Distinct().Count() == 1
+        );
 }

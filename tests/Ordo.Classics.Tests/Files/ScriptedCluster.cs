@@ -7,23 +7,23 @@ namespace Ordo.Classics.Tests.Files;
 /// <summary>Three nodes in simulated time, with only the faults that a test asks for.</summary>
 internal sealed class ScriptedCluster
 {
-    private static readonly int[] Servers = [0, 1, 2];
+    private static readonly int[] ServerIds = [0, 1, 2];
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(10);
 
     /// <summary>This is enough for an election and the delay before a quorum bootstraps a cluster.</summary>
     private const double StartupSeconds = 4;
 
-    private readonly FilesNode?[] _nodes = new FilesNode?[Servers.Length];
-    private readonly List<byte[]>[] _disks =
+    private readonly FilesNode?[] _nodes = new FilesNode?[ServerIds.Length];
+    private readonly List<byte[]>[] _journalRecordsByServer =
     [
         [],
         [],
         [],
     ];
     private readonly Queue<Action> _pendingDeliveries = [];
-    private readonly Dictionary<Address, string> _responses = [];
+    private readonly Dictionary<Address, string> _responsesByClient = [];
     private Instant _now;
-    private long _nextId;
+    private long _lastUniqueId;
 
     /// <summary>Decides from the sender, the receiver and the message whether the message is lost.</summary>
     public Func<int, int, Message, bool> ShouldDropMessage { get; set; } = (_, _, _) => false;
@@ -38,7 +38,7 @@ internal sealed class ScriptedCluster
     public List<(int From, int To, Message Message)> SentMessages { get; } = [];
 
     /// <summary>The server that was established as the leader last.</summary>
-    public int Leader => SentMessages.FindLast(sent => sent.Message is NewLeaderCommit).From;
+    public int LeaderId => SentMessages.FindLast(sent => sent.Message is NewLeaderCommit).From;
 
     public static FileCommand ParseCommand(string line) =>
         FileCommand.TryParse(line, out var command) ? command : throw new ArgumentException(line);
@@ -73,10 +73,10 @@ internal sealed class ScriptedCluster
         _nodes[server] = null;
         if (losesDisk)
         {
-            _disks[server].Clear();
+            _journalRecordsByServer[server].Clear();
         }
 
-        foreach (var peer in Servers)
+        foreach (var peer in ServerIds)
         {
             StepServer(peer, (node, effects) => node.OnDisconnected(Address.ForNode(server), _now, effects));
         }
@@ -85,8 +85,8 @@ internal sealed class ScriptedCluster
     /// <summary>Copies a server's disk. The result puts the copy back, as a restore from a backup does.</summary>
     public Action BackUpDisk(int server)
     {
-        List<byte[]> copy = [.. _disks[server]];
-        return () => _disks[server] = copy;
+        List<byte[]> copy = [.. _journalRecordsByServer[server]];
+        return () => _journalRecordsByServer[server] = copy;
     }
 
     public void DeliverMessage(int from, int to, Message message) =>
@@ -95,7 +95,7 @@ internal sealed class ScriptedCluster
     /// <summary>Sends a command without letting time pass.</summary>
     public Address SendCommand(int server, string line)
     {
-        var client = Address.ForClient(++_nextId);
+        var client = Address.ForClient(++_lastUniqueId);
         StepServer(server, (node, effects) =>
             node.Receive(client, new ClientRequest(ParseCommand(line)), _now, effects)
         );
@@ -106,12 +106,12 @@ internal sealed class ScriptedCluster
     public string WaitForResponse(Address client)
     {
         var deadline = _now + TimeSpan.FromSeconds(5);
-        while (!_responses.ContainsKey(client) && _now < deadline)
+        while (!_responsesByClient.ContainsKey(client) && _now < deadline)
         {
             RunForSeconds(TickInterval.TotalSeconds);
         }
 
-        return _responses[client];
+        return _responsesByClient[client];
     }
 
     public string ExecuteCommand(int server, string line) => WaitForResponse(SendCommand(server, line));
@@ -132,7 +132,7 @@ internal sealed class ScriptedCluster
             }
 
             _now += TickInterval;
-            foreach (var server in Servers.Where(server => _nodes[server]?.NextTickAt <= _now))
+            foreach (var server in ServerIds.Where(server => _nodes[server]?.NextTickAt <= _now))
             {
                 StepServer(server, (node, effects) => node.Tick(_now, effects));
             }
@@ -143,14 +143,17 @@ internal sealed class ScriptedCluster
     {
         var options = new FilesNodeOptions(
             server,
-            Servers,
-            RequestAndSessionIdSeed: ++_nextId << 32,
-            LeaderToken: 1000 + _nextId
+            ServerIds,
+            RequestAndSessionIdSeed: ++_lastUniqueId << 32,
+            LeaderToken: 1000 + _lastUniqueId
         )
         {
             ReplayWindowBytes = 100,
         };
-        _nodes[server] = new FilesNode(options, [.. _disks[server]]) { HistoryToImport = importedHistory };
+        _nodes[server] = new FilesNode(options, [.. _journalRecordsByServer[server]])
+        {
+            HistoryToImport = importedHistory,
+        };
         StepServer(server, (node, effects) => node.Start(_now, effects));
     }
 
@@ -163,13 +166,13 @@ internal sealed class ScriptedCluster
 
         var effects = new Effects<Message>();
         applyInput(node, effects);
-        _disks[server].AddRange(effects.RecordsToPersist);
+        _journalRecordsByServer[server].AddRange(effects.RecordsToPersist);
         PrintedLines.AddRange(effects.ConsoleLines.Select(line => (server, line)));
         foreach (var (to, message) in effects.OutgoingMessages)
         {
             if (message is ClientResponse response)
             {
-                _responses.Add(to, response.Text);
+                _responsesByClient.Add(to, response.Text);
             }
             else if (!to.IsClient)
             {

@@ -16,13 +16,13 @@ public sealed class DataDirectoryTests : IDisposable
     [Fact]
     public void Startup_continues_above_the_state_of_removed_servers()
     {
-        WriteJournal(1, new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 1, LastId: 10));
-        WriteJournal(2, new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 5, LastId: 70));
-        WriteJournal(3, new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 6, LastId: 69));
+        WriteJournal(1, new PersistedServerState(OrderingProtocol.Primary, ServerCount: 3, View: 1, LastIssuedId: 10));
+        WriteJournal(2, new PersistedServerState(OrderingProtocol.Primary, ServerCount: 3, View: 5, LastIssuedId: 70));
+        WriteJournal(3, new PersistedServerState(OrderingProtocol.Primary, ServerCount: 3, View: 6, LastIssuedId: 69));
         DataDirectory.SynchronizeServerStates(OrderingProtocol.Primary, serverCount: 1);
 
         using var journal = DataDirectory.OpenServerJournal(1, OrderingProtocol.Primary, serverCount: 1, out var state);
-        Assert.Equal(70, state!.LastId);
+        Assert.Equal(70, state!.LastIssuedId);
         Assert.True(state.View > 6);
 
         // Servers 2 and 3 are a quorum of the old configuration, so they must not run with it again.
@@ -34,7 +34,7 @@ public sealed class DataDirectoryTests : IDisposable
     [Fact]
     public void Startup_fails_if_missing_directories_may_contain_the_last_id()
     {
-        WriteJournal(3, new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 1, LastId: 10));
+        WriteJournal(3, new PersistedServerState(OrderingProtocol.Primary, ServerCount: 3, View: 1, LastIssuedId: 10));
         AssertRejected("only 1 of the 3 servers", () =>
             DataDirectory.SynchronizeServerStates(OrderingProtocol.Primary, serverCount: 3)
         );
@@ -50,7 +50,7 @@ public sealed class DataDirectoryTests : IDisposable
     [Fact]
     public void Single_server_cannot_change_the_protocol()
     {
-        WriteJournal(1, new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 1, LastId: 10));
+        WriteJournal(1, new PersistedServerState(OrderingProtocol.Primary, ServerCount: 3, View: 1, LastIssuedId: 10));
         AssertRejected("--protocol primary", () =>
             DataDirectory.OpenServerJournal(1, OrderingProtocol.Multicast, serverCount: 3, out _)
         );
@@ -81,7 +81,7 @@ public sealed class DataDirectoryTests : IDisposable
     private static void AssertRejected(string reason, Action action) =>
         Assert.Contains(reason, Assert.Throws<CommandException>(action).Message, StringComparison.Ordinal);
 
-    private void WriteJournal(int server, ServerState state) => WriteJournal(server, state.Encode());
+    private void WriteJournal(int server, PersistedServerState state) => WriteJournal(server, state.Encode());
 
     private void WriteJournal(int server, byte[] record)
     {

@@ -23,13 +23,13 @@ public sealed class NumberJumpFilterTests
             new Prepare(MaxCounterValue),
             new Promise(MaxCounterValue, LastId: 40),
             new Promise(View: 4, MaxCounterValue),
-            new UpdateId(MaxCounterValue, Id: 41, Requester: 1, RequestIds: [], IsCommitted: false),
-            new UpdateId(View: 4, MaxCounterValue, Requester: 1, RequestIds: [], IsCommitted: false),
+            new UpdateIdMessage(MaxCounterValue, Id: 41, RequestingServer: 1, RequestIds: [], IsCommitted: false),
+            new UpdateIdMessage(View: 4, MaxCounterValue, RequestingServer: 1, RequestIds: [], IsCommitted: false),
             new UpdateAck(MaxCounterValue, Id: 40, LastId: 40),
             new UpdateAck(View: 4, Id: 40, MaxCounterValue),
-            new StatusResponse(Incarnation, HasState: true, HasPrimary: false, MaxCounterValue, LastId: 40),
-            new StatusResponse(Incarnation, HasState: true, HasPrimary: false, View: 4, MaxCounterValue),
-            new LegacyUpdateId(MaxCounterValue, Requester: 2),
+            new StatusResponse(Incarnation, HasStoredState: true, HasPrimary: false, MaxCounterValue, LastId: 40),
+            new StatusResponse(Incarnation, HasStoredState: true, HasPrimary: false, View: 4, MaxCounterValue),
+            new LegacyUpdateIdMessage(MaxCounterValue, RequestingServer: 2),
             new JoinEpochMessage(epoch with { Number = MaxCounterValue }, IsResponse: false),
             new JoinEpochMessage(epoch with { BaseId = MaxCounterValue }, IsResponse: false),
             new MulticastRequest(
@@ -59,7 +59,7 @@ public sealed class NumberJumpFilterTests
                 SequenceNumber: 0,
                 Clock: 2,
                 LogicalTime: 1,
-                Requester: 3
+                RequestingServer: 3
             ),
             new MulticastRequestAck(
                 epoch with
@@ -69,15 +69,15 @@ public sealed class NumberJumpFilterTests
                 SequenceNumber: 0,
                 Clock: 2,
                 LogicalTime: 1,
-                Requester: 3
+                RequestingServer: 3
             ),
-            new MulticastRequestAck(epoch, SequenceNumber: 0, MaxCounterValue, LogicalTime: 1, Requester: 3),
-            new MulticastRequestAck(epoch, SequenceNumber: 0, Clock: 2, MaxCounterValue, Requester: 3),
+            new MulticastRequestAck(epoch, SequenceNumber: 0, MaxCounterValue, LogicalTime: 1, RequestingServer: 3),
+            new MulticastRequestAck(epoch, SequenceNumber: 0, Clock: 2, MaxCounterValue, RequestingServer: 3),
         ];
         Assert.All(messages, message =>
         {
             var protocol = message is EpochMessage ? OrderingProtocol.Multicast : OrderingProtocol.Primary;
-            StartNode(protocol, new ServerState(protocol, ServerCount: 3, View: 4, LastId: 40));
+            StartNode(protocol, new PersistedServerState(protocol, ServerCount: 3, View: 4, LastIssuedId: 40));
             Receive(1, message);
             Assert.Empty(_effects.RecordsToPersist);
             Assert.Empty(_effects.OutgoingMessages);
@@ -90,7 +90,7 @@ public sealed class NumberJumpFilterTests
     {
         StartNode(
             OrderingProtocol.Primary,
-            new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 1, LastId: 0)
+            new PersistedServerState(OrderingProtocol.Primary, ServerCount: 3, View: 1, LastIssuedId: 0)
         );
         for (var ticks = 0; ticks < 3; ticks++)
         {
@@ -99,7 +99,7 @@ public sealed class NumberJumpFilterTests
                 Receive(1, CreateHeartbeat(jumps * MaxJump));
             }
 
-            Assert.Equal((ticks + 1) * MaxJump, ServerState.Decode(_effects.RecordsToPersist)?.LastId);
+            Assert.Equal((ticks + 1) * MaxJump, PersistedServerState.Decode(_effects.RecordsToPersist)?.LastIssuedId);
             Tick();
         }
     }
@@ -109,7 +109,7 @@ public sealed class NumberJumpFilterTests
     {
         StartNode(
             OrderingProtocol.Primary,
-            new ServerState(OrderingProtocol.Primary, ServerCount: 3, View: 1, LastId: 40)
+            new PersistedServerState(OrderingProtocol.Primary, ServerCount: 3, View: 1, LastIssuedId: 40)
         );
         AssertCatchesUp(id => Receive(1, CreateHeartbeat(id)));
     }
@@ -120,8 +120,8 @@ public sealed class NumberJumpFilterTests
         StartNode(OrderingProtocol.Primary, stored: null);
         AssertCatchesUp(id =>
         {
-            Receive(1, new StatusResponse(Incarnation, HasState: true, HasPrimary: true, View: 1, id));
-            Receive(3, new StatusResponse(Incarnation, HasState: true, HasPrimary: true, View: 1, id));
+            Receive(1, new StatusResponse(Incarnation, HasStoredState: true, HasPrimary: true, View: 1, id));
+            Receive(3, new StatusResponse(Incarnation, HasStoredState: true, HasPrimary: true, View: 1, id));
         });
     }
 
@@ -132,8 +132,8 @@ public sealed class NumberJumpFilterTests
         AssertCatchesUp(id => Receive(1, new JoinEpochMessage(new Epoch(Number: 9, id), IsResponse: false)));
     }
 
-    private static UpdateId CreateHeartbeat(long id) =>
-        new(View: 1, id, Requester: 1, RequestIds: [], IsCommitted: false);
+    private static UpdateIdMessage CreateHeartbeat(long id) =>
+        new(View: 1, id, RequestingServer: 1, RequestIds: [], IsCommitted: false);
 
     /// <summary>The other servers repeat their ID at every tick. It is 50 jumps ahead.</summary>
     private void AssertCatchesUp(Action<long> sendId)
@@ -147,10 +147,10 @@ public sealed class NumberJumpFilterTests
         }
 
         sendId(Jumps * MaxJump);
-        Assert.Equal(Jumps * MaxJump, ServerState.Decode(_effects.RecordsToPersist)?.LastId);
+        Assert.Equal(Jumps * MaxJump, PersistedServerState.Decode(_effects.RecordsToPersist)?.LastIssuedId);
     }
 
-    private void StartNode(OrderingProtocol protocol, ServerState? stored)
+    private void StartNode(OrderingProtocol protocol, PersistedServerState? stored)
     {
         var settings = new NodeSettings(
             ServerNumber: 2,

@@ -52,7 +52,7 @@ internal sealed class PrimaryClusterHarness : IAsyncDisposable
     }
 
     /// <summary>Starts the controller and waits until all servers are ready.</summary>
-    public async Task<TestProcess> StartAsync(params string[] options)
+    public async Task<TestProcess> StartControllerAsync(params string[] options)
     {
         var controller = TrackProcess(TestProcess.StartOrdo(Folder.Path, ["classic", "primary", .. options]));
         for (var server = 1; server <= _serverCount; server++)

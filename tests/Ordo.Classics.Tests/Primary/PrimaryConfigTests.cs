@@ -19,7 +19,7 @@ public sealed class PrimaryConfigTests : IDisposable
         );
         Assert.Equal(
             ("0.0.0.0", 4000, 5, 7000),
-            (config.Address, config.ControllerPort, config.ServerCount, config.FirstServerPort)
+            (config.Host, config.ControllerPort, config.ServerCount, config.FirstPeerPort)
         );
         Assert.Empty(_warnings);
     }

@@ -11,7 +11,7 @@ public sealed class PrimaryFailureTests : IAsyncDisposable
     private const int IdsPerPhase = 50;
 
     private readonly PrimaryClusterHarness _cluster = new();
-    private readonly ConcurrentQueue<long> _ids = [];
+    private readonly ConcurrentQueue<long> _issuedIds = [];
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
@@ -31,7 +31,7 @@ public sealed class PrimaryFailureTests : IAsyncDisposable
             await WaitForIdsAsync();
             await _cluster.StartServersAsync([killed]);
         });
-        Assert.True(await _cluster.GetIdAsync(killed) > _ids.Max());
+        Assert.True(await _cluster.GetIdAsync(killed) > _issuedIds.Max());
     }
 
     [Fact]
@@ -40,11 +40,11 @@ public sealed class PrimaryFailureTests : IAsyncDisposable
         var servers = await _cluster.StartServersAsync([1, 2, 3]);
         await RunUnderLoadAsync([1, 2, 3], async () =>
         {
-            UnixProcess.Suspend(servers[1].Id);
+            UnixProcess.Suspend(servers[1].ProcessId);
             await WaitForIdsAsync();
-            UnixProcess.Resume(servers[1].Id);
+            UnixProcess.Resume(servers[1].ProcessId);
         });
-        Assert.True(await _cluster.GetIdAsync(server: 1) > _ids.Max());
+        Assert.True(await _cluster.GetIdAsync(server: 1) > _issuedIds.Max());
         Assert.Contains(GetLogMessages(servers[2]).Concat(GetLogMessages(servers[3])), line =>
             line.EndsWith("is the primary server", StringComparison.Ordinal)
         );
@@ -102,7 +102,7 @@ public sealed class PrimaryFailureTests : IAsyncDisposable
         foreach (var (index, (servers, protocol)) in runs.Index())
         {
             _cluster.WriteConfigFile(servers);
-            var controller = await _cluster.StartAsync(["--protocol", protocol, .. LongTimeoutArguments]);
+            var controller = await _cluster.StartControllerAsync(["--protocol", protocol, .. LongTimeoutArguments]);
             Assert.Equal(index + 1, await _cluster.GetIdAsync(servers));
             await controller.KillAsync();
         }
@@ -125,7 +125,7 @@ public sealed class PrimaryFailureTests : IAsyncDisposable
         }
 
         await clients;
-        Assert.Distinct(_ids);
+        Assert.Distinct(_issuedIds);
     }
 
     private async Task RunClientAsync(int server, CancellationToken stop)
@@ -144,13 +144,13 @@ public sealed class PrimaryFailureTests : IAsyncDisposable
                 )!;
             Assert.True(id > previous, $"Server {server} returned ID {id} after ID {previous}.");
             previous = id;
-            _ids.Enqueue(id);
+            _issuedIds.Enqueue(id);
         }
     }
 
     private Task WaitForIdsAsync()
     {
-        var target = _ids.Count + IdsPerPhase;
-        return Eventually.TrueAsync($"the clients have {target} IDs", () => _ids.Count >= target);
+        var target = _issuedIds.Count + IdsPerPhase;
+        return Eventually.TrueAsync($"the clients have {target} IDs", () => _issuedIds.Count >= target);
     }
 }

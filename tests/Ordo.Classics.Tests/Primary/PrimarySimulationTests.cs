@@ -62,7 +62,7 @@ public sealed class PrimarySimulationTests
     [Fact]
     public void Detects_reapplying_an_update_after_a_restart() =>
         AssertBugDetected(PrimaryInvariantChecker.TotalOrderInvariant, OrderingProtocol.Primary, (settings, state) =>
-            new PrimaryBackupNode(settings, state is null ? null : state with { LastId = state.LastId / 2 })
+            new PrimaryBackupNode(settings, state is null ? null : state with { LastIssuedId = state.LastIssuedId / 2 })
         );
 
     [Fact]
@@ -95,7 +95,7 @@ public sealed class PrimarySimulationTests
             node => new BuggyNode<Message>(node)
             {
                 RewriteMessage = (message, _) =>
-                    [message is UpdateId { IsCommitted: true } update ? update with { View = 1 } : message],
+                    [message is UpdateIdMessage { IsCommitted: true } update ? update with { View = 1 } : message],
             }
         );
 
@@ -140,7 +140,7 @@ public sealed class PrimarySimulationTests
     private static void AssertBugDetected(
         string invariant,
         OrderingProtocol protocol,
-        Func<NodeSettings, ServerState?, INode<Message>> createNode
+        Func<NodeSettings, PersistedServerState?, INode<Message>> createNode
     )
     {
         var violations = Enumerable

@@ -59,7 +59,7 @@ public sealed class PrimaryTests : IAsyncDisposable
     [Fact]
     public async Task Three_published_sessions_get_the_published_ids()
     {
-        await _cluster.StartAsync(LongTimeoutArguments);
+        await _cluster.StartControllerAsync(LongTimeoutArguments);
         Assert.Equal([1, 2, 3], await _cluster.RunPythonClientsAsync(calls: 1, 1, 2, 3));
         Assert.Equal([4, 5, 6, 7, 8, 9], await _cluster.RunPythonClientsAsync(calls: 6, 2));
         Assert.Equal([10, 11, 12, 13], await _cluster.RunPythonClientsAsync(calls: 1, 2, 2, 2, 2));
@@ -70,7 +70,12 @@ public sealed class PrimaryTests : IAsyncDisposable
     [InlineData("multicast")]
     public async Task Two_hundred_concurrent_calls_get_exactly_the_ids_1_to_200(string protocol)
     {
-        var controller = await _cluster.StartAsync(["--protocol", protocol, "--processes", .. LongTimeoutArguments]);
+        var controller = await _cluster.StartControllerAsync([
+            "--protocol",
+            protocol,
+            "--processes",
+            .. LongTimeoutArguments,
+        ]);
         var servers = Enumerable.Range(0, 50).Select(client => (client % 3) + 1).ToArray();
         var expected = Enumerable.Range(1, 200).Select(id => (long)id).ToList();
         Assert.Equal(expected, await _cluster.RunPythonClientsAsync(calls: 4, servers));
@@ -133,7 +138,7 @@ public sealed class PrimaryTests : IAsyncDisposable
     {
         var config = _cluster.Folder["config.json"];
         File.WriteAllText(config, File.ReadAllText(config).Replace("NO_OF_SERVERS", "NO_OF_SERVER"));
-        var controller = await _cluster.StartAsync(["--processes", .. LongTimeoutArguments]);
+        var controller = await _cluster.StartControllerAsync(["--processes", .. LongTimeoutArguments]);
 
         string[] arguments = ["classic", "primary", "client", "127.0.0.1", $"{_cluster.InternalPort(1)}"];
         var client = await TestProcess.RunOrdoAsync(_cluster.Folder.Path, arguments);
@@ -148,7 +153,7 @@ public sealed class PrimaryTests : IAsyncDisposable
     [Fact]
     public async Task Responses_have_the_published_format()
     {
-        await _cluster.StartAsync(LongTimeoutArguments);
+        await _cluster.StartControllerAsync(LongTimeoutArguments);
         var port = _cluster.ClientPort(1);
         Assert.Equal(
             (
@@ -178,7 +183,7 @@ public sealed class PrimaryTests : IAsyncDisposable
     [Fact]
     public async Task Malformed_input_and_idle_connections_do_not_affect_other_clients()
     {
-        var controller = await _cluster.StartAsync(LongTimeoutArguments);
+        var controller = await _cluster.StartControllerAsync(LongTimeoutArguments);
         var deeplyNestedXml = string.Concat(Enumerable.Repeat("<a>", 20_000));
         var idleClients = new List<TcpClient>();
         foreach (var port in (int[])[_cluster.ControllerPort, _cluster.ClientPort(1), _cluster.InternalPort(1)])
@@ -230,7 +235,7 @@ public sealed class PrimaryTests : IAsyncDisposable
             protocol == "primary"
                 ? [new("ordo.prepare", [1, 3, Max]), new("ordo.update_id", [1, 3, 1, Max, 1, 0])]
                 : [new("ordo.join", [1, 3, Max, 1, 0]), new("ordo.join", [1, 3, 1000, Max, 0])];
-        var controller = await _cluster.StartAsync(["--protocol", protocol, .. LongTimeoutArguments]);
+        var controller = await _cluster.StartControllerAsync(["--protocol", protocol, .. LongTimeoutArguments]);
         foreach (var (method, parameters) in calls)
         {
             await CallXmlRpcAsync(_cluster.InternalPort(2), method, [.. parameters]);

@@ -17,13 +17,13 @@ public sealed class ElectionSimulationTests
         var writes = new List<Task<bool>>();
         for (var election = 0; election < ElectionCount; election++)
         {
-            RunUntil(servers, () => servers.Leader != servers.IsolatedMember && !servers.Leader.IsNone);
+            RunUntil(servers, () => servers.Leader != servers.IsolatedMemberId && !servers.Leader.IsNone);
             writes.Add(servers[servers.Leader].SetValueAsync($"key{election}", $"{election}"));
-            RunUntil(servers, () => writes[^1].IsCompleted || servers.Leader == servers.IsolatedMember);
-            servers.IsolatedMember = servers.Leader;
+            RunUntil(servers, () => writes[^1].IsCompleted || servers.Leader == servers.IsolatedMemberId);
+            servers.IsolatedMemberId = servers.Leader;
         }
 
-        servers.IsolatedMember = MemberId.None;
+        servers.IsolatedMemberId = MemberId.None;
         RunUntil(servers, () =>
             servers.Servers.All(server =>
                 server.KeyValueStore.Count == servers.Servers.Max(other => other.KeyValueStore.Count)

@@ -158,7 +158,7 @@ public sealed class MixedClusterTests
 
             var (current, _) = await servers.WaitForLeaderAsync();
             var expected = $$"""{"id": {{current}}, "address": "{{servers.GetAddress(current)}}"}""";
-            foreach (var id in servers.RunningIds)
+            foreach (var id in servers.RunningServerIds)
             {
                 if (await servers.CallRpcAsync(id, "ClientService/GetLeader") != expected)
                 {
@@ -178,7 +178,7 @@ public sealed class MixedClusterTests
 
     private static async Task AssertReplicatedAsync(RaftClusterHarness servers, params string[] keys)
     {
-        foreach (var id in servers.RunningIds)
+        foreach (var id in servers.RunningServerIds)
         {
             foreach (var key in keys)
             {

@@ -11,7 +11,7 @@ internal sealed class RaftClusterHarness : IAsyncDisposable
     private readonly TemporaryFolder _folder = new();
     private readonly Dictionary<int, TestProcess> _runningServers = [];
     private readonly int _basePort;
-    private TestProcess? _client;
+    private TestProcess? _pythonClientProcess;
 
     /// <summary>Configures some servers, and starts the first of them.</summary>
     public RaftClusterHarness(int count, int? startedCount = null)
@@ -27,9 +27,9 @@ internal sealed class RaftClusterHarness : IAsyncDisposable
         }
     }
 
-    public string Folder => _folder.Path;
+    public string FolderPath => _folder.Path;
 
-    public IReadOnlyCollection<int> RunningIds => _runningServers.Keys;
+    public IReadOnlyCollection<int> RunningServerIds => _runningServers.Keys;
 
     public TestProcess this[int id] => _runningServers[id];
 
@@ -97,11 +97,11 @@ internal sealed class RaftClusterHarness : IAsyncDisposable
     /// <returns>The answer as JSON; for a call that failed its code and text.</returns>
     public async Task<string> CallRpcAsync(int id, string method, object? request = null)
     {
-        _client ??= Python.StartScript("Raft/raft_peer.py", RequiredPythonModules, "client");
-        await _client.WriteInputLineAsync(
+        _pythonClientProcess ??= Python.StartScript("Raft/raft_peer.py", RequiredPythonModules, "client");
+        await _pythonClientProcess.WriteInputLineAsync(
             $"{GetAddress(id)} {method} {JsonSerializer.Serialize(request ?? new object())}"
         );
-        return await _client.WaitForNextOutputLineAsync(_ => true);
+        return await _pythonClientProcess.WaitForNextOutputLineAsync(_ => true);
     }
 
     public async ValueTask DisposeAsync()
@@ -111,9 +111,9 @@ internal sealed class RaftClusterHarness : IAsyncDisposable
             await server.DisposeAsync();
         }
 
-        if (_client is not null)
+        if (_pythonClientProcess is not null)
         {
-            await _client.DisposeAsync();
+            await _pythonClientProcess.DisposeAsync();
         }
 
         _folder.Dispose();

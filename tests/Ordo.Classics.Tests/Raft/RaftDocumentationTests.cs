@@ -13,7 +13,7 @@ public sealed class RaftDocumentationTests
         var commands = MarkdownGuide.ReadShellCommands(DocPath);
         Assert.Equal([true, false], commands.Select(command => command.IsServer));
         await using var cluster = new RaftClusterHarness(3, startedCount: 0);
-        await using var servers = TestProcess.StartShell(cluster.Folder, $"exec {commands[0].Line}");
+        await using var servers = TestProcess.StartShell(cluster.FolderPath, $"exec {commands[0].Line}");
         await servers.WaitForOutputLineAsync(line => line.Contains("| I am a leader", StringComparison.Ordinal));
 
         // The session is repeated, because a follower learns of a commit only with the next heartbeat.
@@ -23,7 +23,7 @@ public sealed class RaftDocumentationTests
             () => $"the page shows this output:\n{output}",
             async () =>
             {
-                await using var client = TestProcess.StartShell(cluster.Folder, session);
+                await using var client = TestProcess.StartShell(cluster.FolderPath, session);
                 output = string.Join('\n', (await client.WaitForResultAsync()).AssertSuccess());
                 return documentation.Contains($"```text\n{output}\n```", StringComparison.Ordinal);
             }

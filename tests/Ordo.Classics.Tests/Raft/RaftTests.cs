@@ -25,8 +25,8 @@ public sealed class RaftTests
             servers
                 .GetOutput(id)
                 .Contains($"Voted for node {leader}\nI am a follower. Term: {term}", StringComparison.Ordinal);
-        await Eventually.TrueAsync("a server has printed its vote", () => servers.RunningIds.Any(HasVoted));
-        var voter = servers.RunningIds.First(HasVoted);
+        await Eventually.TrueAsync("a server has printed its vote", () => servers.RunningServerIds.Any(HasVoted));
+        var voter = servers.RunningServerIds.First(HasVoted);
         Assert.Equal(0, await servers[voter].InterruptAsync());
         Assert.Empty(servers[voter].ErrorLines);
     }
@@ -36,7 +36,7 @@ public sealed class RaftTests
     {
         await using var servers = new RaftClusterHarness(3);
         await servers.KillServerAsync(((await servers.WaitForLeaderAsync()).Id + 1) % 3); // C
-        await using var client = TestProcess.StartOrdo(servers.Folder, "classic", "raft", "client");
+        await using var client = TestProcess.StartOrdo(servers.FolderPath, "classic", "raft", "client");
         await client.WaitForNextOutputLineAsync(line => line == "The client starts");
 
         // With two servers and the published timeout of 150 to 300 ms, one late heartbeat causes an election. Each step
@@ -117,7 +117,7 @@ public sealed class RaftTests
         );
 
         await Eventually.TrueAsync("another one leads", () =>
-            servers.RunningIds.Any(id =>
+            servers.RunningServerIds.Any(id =>
                 id != firstLeader && servers.GetServerStateAndTerm(id) is ("leader", var laterTerm) && laterTerm > term
             )
         );
@@ -289,7 +289,7 @@ public sealed class RaftTests
 
         for (var write = 0; write < WriteCount; write++)
         {
-            foreach (var id in servers.RunningIds)
+            foreach (var id in servers.RunningServerIds)
             {
                 await Eventually.TrueAsync($"{id} has {write}", async () =>
                     await servers.CallRpcAsync(id, "RaftService/GetVal", new { key = $"{write}" })
@@ -310,7 +310,7 @@ public sealed class RaftTests
     )
     {
         await using var servers = new RaftClusterHarness(1, startedCount: 0);
-        (await TestProcess.RunOrdoAsync(servers.Folder, ["classic", "raft", .. arguments])).AssertSingleError(
+        (await TestProcess.RunOrdoAsync(servers.FolderPath, ["classic", "raft", .. arguments])).AssertSingleError(
             exitCode,
             expectedError
         );
@@ -321,7 +321,7 @@ public sealed class RaftTests
     {
         await using var servers = new RaftClusterHarness(1, startedCount: 0);
         var client = await TestProcess.RunAsync(
-            servers.Folder,
+            servers.FolderPath,
             Repository.OrdoExecutable,
             ["classic", "raft", "client"],
             input: $"getleader\n\nconnect here\nconnect {servers.GetAddress(0)}\ngetval a\nput\nquit\ngetleader\n"
@@ -344,7 +344,7 @@ public sealed class RaftTests
     )
     {
         var (leader, _) = await servers.WaitForLeaderAsync();
-        var follower = servers.RunningIds.Single(id => id != leader);
+        var follower = servers.RunningServerIds.Single(id => id != leader);
         await ConnectAsync(servers, client, follower);
         return (leader, follower);
     }

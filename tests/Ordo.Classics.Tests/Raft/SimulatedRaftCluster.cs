@@ -37,7 +37,7 @@ internal sealed class SimulatedRaftCluster
     }
 
     /// <summary>The server that hears nobody and is not heard.</summary>
-    public MemberId IsolatedMember { get; set; }
+    public MemberId IsolatedMemberId { get; set; }
 
     /// <summary>The leader of the newest term, cut off or not.</summary>
     public MemberId Leader => _leadersByTerm.Count == 0 ? MemberId.None : _leadersByTerm[_leadersByTerm.Keys.Max()];
@@ -98,7 +98,7 @@ internal sealed class SimulatedRaftCluster
         if (!_random.NextBool(0.02))
         {
             _pendingDeliveries.Enqueue(
-                () => (IsolatedMember == from || IsolatedMember == to ? () => { } : deliver)(),
+                () => (IsolatedMemberId == from || IsolatedMemberId == to ? () => { } : deliver)(),
                 _now.Microseconds + _random.NextInRange(1_000, 20_000)
             );
         }

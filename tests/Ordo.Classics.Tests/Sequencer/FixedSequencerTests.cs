@@ -8,13 +8,13 @@ namespace Ordo.Classics.Tests.Sequencer;
 /// <summary>The state machines, driven step by step. The sequencer has the servers A and B.</summary>
 public sealed class FixedSequencerTests
 {
-    private static readonly Address ServerA = Address.ForNode(7000);
-    private static readonly Address ServerB = Address.ForNode(7001);
-    private static readonly Address Client = Address.ForClient(1);
+    private static readonly Address ServerAAddress = Address.ForNode(7000);
+    private static readonly Address ServerBAddress = Address.ForNode(7001);
+    private static readonly Address ClientAddress = Address.ForClient(1);
 
     private readonly Effects<SequencerMessage> _effects = new();
     private INode<SequencerMessage> _node = new SequencerNode([7000, 7001], []);
-    private IReadOnlyList<byte[]> _disk = [];
+    private IReadOnlyList<byte[]> _persistedRecords = [];
     private Instant _now;
 
     public FixedSequencerTests() => Step(() => _node.Start(_now, _effects));
@@ -22,38 +22,38 @@ public sealed class FixedSequencerTests
     [Fact]
     public void Client_gets_its_response_after_every_server_has_acknowledged()
     {
-        Assert.Equal([(ServerA, Broadcast(1)), (ServerB, Broadcast(1))], Receive(Client, Request));
-        Assert.Empty(Receive(ServerB, Acknowledgment(1)));
-        Assert.Equal([(Client, Response(1))], Receive(ServerA, Acknowledgment(1)));
+        Assert.Equal([(ServerAAddress, Broadcast(1)), (ServerBAddress, Broadcast(1))], Receive(ClientAddress, Request));
+        Assert.Empty(Receive(ServerBAddress, Acknowledgment(1)));
+        Assert.Equal([(ClientAddress, Response(1))], Receive(ServerAAddress, Acknowledgment(1)));
     }
 
     [Fact]
     public void Unresponsive_server_is_skipped_after_one_second_until_it_catches_up()
     {
-        Receive(Client, Request);
-        Receive(ServerA, Acknowledgment(1));
+        Receive(ClientAddress, Request);
+        Receive(ServerAAddress, Acknowledgment(1));
         Assert.Empty(AdvanceTime(TimeSpan.FromMilliseconds(999)));
-        Assert.Equal([(Client, Response(1))], AdvanceTime(TimeSpan.FromMilliseconds(1)));
+        Assert.Equal([(ClientAddress, Response(1))], AdvanceTime(TimeSpan.FromMilliseconds(1)));
 
-        Receive(Client, Request);
-        Assert.Equal([(Client, Response(2))], Receive(ServerA, Acknowledgment(2)));
+        Receive(ClientAddress, Request);
+        Assert.Equal([(ClientAddress, Response(2))], Receive(ServerAAddress, Acknowledgment(2)));
 
         // B is still one ID behind the clients.
-        Receive(ServerB, Acknowledgment(1));
-        Receive(Client, Request);
-        Assert.Equal([(Client, Response(3))], Receive(ServerA, Acknowledgment(3)));
+        Receive(ServerBAddress, Acknowledgment(1));
+        Receive(ClientAddress, Request);
+        Assert.Equal([(ClientAddress, Response(3))], Receive(ServerAAddress, Acknowledgment(3)));
 
-        Receive(ServerB, Acknowledgment(3));
-        Receive(Client, Request);
-        Assert.Empty(Receive(ServerA, Acknowledgment(4)));
+        Receive(ServerBAddress, Acknowledgment(3));
+        Receive(ClientAddress, Request);
+        Assert.Empty(Receive(ServerAAddress, Acknowledgment(4)));
     }
 
     [Fact]
     public void Server_receives_a_limited_window_of_IDs_in_order()
     {
-        var sent = Enumerable.Range(0, 15).SelectMany(_ => Receive(Client, Request)).ToList();
-        Assert.Equal(CreateBroadcasts(ServerA, 1, 10), sent.Where(message => message.To == ServerA));
-        Assert.Equal(CreateBroadcasts(ServerA, 11, 12), Receive(ServerA, Acknowledgment(2)));
+        var sent = Enumerable.Range(0, 15).SelectMany(_ => Receive(ClientAddress, Request)).ToList();
+        Assert.Equal(CreateBroadcasts(ServerAAddress, 1, 10), sent.Where(message => message.To == ServerAAddress));
+        Assert.Equal(CreateBroadcasts(ServerAAddress, 11, 12), Receive(ServerAAddress, Acknowledgment(2)));
     }
 
     [Fact]
@@ -62,9 +62,9 @@ public sealed class FixedSequencerTests
         IssueIds(3);
         Assert.Empty(RestartSequencer(7000, 7001));
 
-        Receive(Client, Request);
-        Assert.Equal([(ServerA, Broadcast(4)), (ServerB, Broadcast(4))], RestartSequencer(7000, 7001));
-        Assert.Equal([(ServerA, Broadcast(5)), (ServerB, Broadcast(5))], Receive(Client, Request));
+        Receive(ClientAddress, Request);
+        Assert.Equal([(ServerAAddress, Broadcast(4)), (ServerBAddress, Broadcast(4))], RestartSequencer(7000, 7001));
+        Assert.Equal([(ServerAAddress, Broadcast(5)), (ServerBAddress, Broadcast(5))], Receive(ClientAddress, Request));
     }
 
     [Fact]
@@ -72,8 +72,8 @@ public sealed class FixedSequencerTests
     {
         IssueIds(20);
         Assert.Equal(CreateBroadcasts(Address.ForNode(7002), 1, 10), RestartSequencer(7000, 7002));
-        Receive(Client, Request);
-        Assert.Equal([(Client, Response(21))], Receive(ServerA, Acknowledgment(21)));
+        Receive(ClientAddress, Request);
+        Assert.Equal([(ClientAddress, Response(21))], Receive(ServerAAddress, Acknowledgment(21)));
     }
 
     [Fact]
@@ -81,9 +81,9 @@ public sealed class FixedSequencerTests
     {
         IssueIds(20);
         RestartSequencer(7000);
-        Receive(Client, Request);
-        Receive(ServerA, Acknowledgment(21));
-        Assert.Equal([(ServerB, Broadcast(21))], RestartSequencer(7000, 7001));
+        Receive(ClientAddress, Request);
+        Receive(ServerAAddress, Acknowledgment(21));
+        Assert.Equal([(ServerBAddress, Broadcast(21))], RestartSequencer(7000, 7001));
     }
 
     [Fact]
@@ -92,12 +92,12 @@ public sealed class FixedSequencerTests
         var positions = Enumerable
             .Range(1, SequencerNode.MaxFormerServers + 1)
             .ToDictionary(port => port, port => (long)port);
-        _disk = [new SequencerStateRecord(LastIssuedId: 5000, LastRespondedId: 5000, positions).ToBytes()];
+        _persistedRecords = [new SequencerStateRecord(LastIssuedId: 5000, LastRespondedId: 5000, positions).ToBytes()];
         RestartSequencer(7000);
-        Receive(Client, Request);
+        Receive(ClientAddress, Request);
         Assert.Equal(
             [.. positions.Keys.Skip(1), 7000],
-            SequencerStateRecord.Read(_disk).AcknowledgedIdByPort.Keys.Order()
+            SequencerStateRecord.Read(_persistedRecords).AcknowledgedIdByPort.Keys.Order()
         );
     }
 
@@ -105,50 +105,50 @@ public sealed class FixedSequencerTests
     public void Reconnected_server_receives_only_a_probe_and_the_missed_IDs()
     {
         IssueIds(20);
-        Receive(Client, Request);
-        Receive(ServerA, Acknowledgment(21));
-        Assert.Equal([(Client, Response(21))], Step(() => _node.OnDisconnected(ServerB, _now, _effects)));
+        Receive(ClientAddress, Request);
+        Receive(ServerAAddress, Acknowledgment(21));
+        Assert.Equal([(ClientAddress, Response(21))], Step(() => _node.OnDisconnected(ServerBAddress, _now, _effects)));
 
-        Assert.Equal([(ServerB, Broadcast(20))], AdvanceTime(ServerProgress.RetryDelay));
-        Assert.Equal([(ServerB, Broadcast(21))], Receive(ServerB, Acknowledgment(20)));
+        Assert.Equal([(ServerBAddress, Broadcast(20))], AdvanceTime(ServerProgress.RetryDelay));
+        Assert.Equal([(ServerBAddress, Broadcast(21))], Receive(ServerBAddress, Acknowledgment(20)));
     }
 
     [Fact]
     public void Legacy_server_that_restarts_empty_receives_every_ID_exactly_once()
     {
         IssueIds(5);
-        Receive(Client, Request);
-        Receive(ServerA, Acknowledgment(6));
-        Receive(ServerB, ClosedWithoutAck(6));
-        Assert.Equal([(ServerB, Broadcast(5))], AdvanceTime(ServerProgress.RetryDelay));
-        Assert.Equal([(ServerB, Broadcast(1))], Receive(ServerB, ClosedWithoutAck(5)));
+        Receive(ClientAddress, Request);
+        Receive(ServerAAddress, Acknowledgment(6));
+        Receive(ServerBAddress, ClosedWithoutAck(6));
+        Assert.Equal([(ServerBAddress, Broadcast(5))], AdvanceTime(ServerProgress.RetryDelay));
+        Assert.Equal([(ServerBAddress, Broadcast(1))], Receive(ServerBAddress, ClosedWithoutAck(5)));
 
         // The server has queued 5 and 6, and acknowledges them together with 4.
-        Assert.Equal(CreateBroadcasts(ServerB, 2, 4), Receive(ServerB, Acknowledgment(1)));
-        Assert.Empty(Receive(ServerB, Acknowledgment(3)));
-        Assert.Empty(Receive(ServerB, Acknowledgment(6)));
-        Assert.Equal([(ServerA, Broadcast(7)), (ServerB, Broadcast(7))], Receive(Client, Request));
+        Assert.Equal(CreateBroadcasts(ServerBAddress, 2, 4), Receive(ServerBAddress, Acknowledgment(1)));
+        Assert.Empty(Receive(ServerBAddress, Acknowledgment(3)));
+        Assert.Empty(Receive(ServerBAddress, Acknowledgment(6)));
+        Assert.Equal([(ServerAAddress, Broadcast(7)), (ServerBAddress, Broadcast(7))], Receive(ClientAddress, Request));
     }
 
     [Fact]
     public void Server_resuming_after_a_long_pause_does_not_receive_all_IDs_again()
     {
         IssueIds(20);
-        Receive(Client, Request);
-        Receive(ServerA, Acknowledgment(21));
-        Assert.Contains((ServerB, Broadcast(20)), AdvanceTime(ServerProgress.ResendTimeout));
-        Assert.Equal([(ServerB, Broadcast(1))], AdvanceTime(ServerProgress.ProbeTimeout));
+        Receive(ClientAddress, Request);
+        Receive(ServerAAddress, Acknowledgment(21));
+        Assert.Contains((ServerBAddress, Broadcast(20)), AdvanceTime(ServerProgress.ResendTimeout));
+        Assert.Equal([(ServerBAddress, Broadcast(1))], AdvanceTime(ServerProgress.ProbeTimeout));
 
-        Assert.Equal([(ServerB, Broadcast(21))], Receive(ServerB, Acknowledgment(20)));
-        Assert.Empty(Receive(ServerB, Acknowledgment(1)));
+        Assert.Equal([(ServerBAddress, Broadcast(21))], Receive(ServerBAddress, Acknowledgment(20)));
+        Assert.Empty(Receive(ServerBAddress, Acknowledgment(1)));
     }
 
     [Fact]
     public void Acknowledgment_does_not_cover_IDs_that_have_not_been_issued()
     {
-        Receive(Client, Request);
-        Receive(ServerA, Acknowledgment(long.MaxValue));
-        Assert.Equal([(ServerA, Broadcast(2)), (ServerB, Broadcast(2))], Receive(Client, Request));
+        Receive(ClientAddress, Request);
+        Receive(ServerAAddress, Acknowledgment(long.MaxValue));
+        Assert.Equal([(ServerAAddress, Broadcast(2)), (ServerBAddress, Broadcast(2))], Receive(ClientAddress, Request));
     }
 
     [Fact]
@@ -163,8 +163,8 @@ public sealed class FixedSequencerTests
             Receive(third, Broadcast(1))
         );
 
-        Assert.Equal([(Client, Acknowledgment(2))], Receive(Client, Broadcast(2)));
-        Assert.Equal(3, new DeliveryServerNode(_disk).LastDeliveredId);
+        Assert.Equal([(ClientAddress, Acknowledgment(2))], Receive(ClientAddress, Broadcast(2)));
+        Assert.Equal(3, new DeliveryServerNode(_persistedRecords).LastDeliveredId);
     }
 
     [Fact]
@@ -177,15 +177,18 @@ public sealed class FixedSequencerTests
             Assert.Empty(Receive(floodingClient, Broadcast(long.MaxValue - offset)));
         }
 
-        Assert.Equal([(floodingClient, ClosedWithoutAck(long.MaxValue))], Receive(Client, Broadcast(2)));
-        Assert.Equal([(Client, Acknowledgment(1)), (Client, Acknowledgment(2))], Receive(Client, Broadcast(1)));
+        Assert.Equal([(floodingClient, ClosedWithoutAck(long.MaxValue))], Receive(ClientAddress, Broadcast(2)));
+        Assert.Equal(
+            [(ClientAddress, Acknowledgment(1)), (ClientAddress, Acknowledgment(2))],
+            Receive(ClientAddress, Broadcast(1))
+        );
     }
 
     [Fact]
     public void Sequencer_and_server_reject_each_others_records()
     {
         IssueIds(1);
-        Assert.Throws<FormatException>(() => new DeliveryServerNode(_disk));
+        Assert.Throws<FormatException>(() => new DeliveryServerNode(_persistedRecords));
         Assert.Throws<FormatException>(() => new SequencerNode([7000], [new ServerStateRecord(1).ToBytes()]));
     }
 
@@ -196,9 +199,9 @@ public sealed class FixedSequencerTests
     {
         for (var id = 1; id <= count; id++)
         {
-            Receive(Client, Request);
-            Receive(ServerA, Acknowledgment(id));
-            Receive(ServerB, Acknowledgment(id));
+            Receive(ClientAddress, Request);
+            Receive(ServerAAddress, Acknowledgment(id));
+            Receive(ServerBAddress, Acknowledgment(id));
         }
     }
 
@@ -213,7 +216,7 @@ public sealed class FixedSequencerTests
 
     private List<(Address To, SequencerMessage Message)> RestartSequencer(params int[] ports)
     {
-        _node = new SequencerNode(ports, _disk);
+        _node = new SequencerNode(ports, _persistedRecords);
         return Step(() => _node.Start(_now, _effects));
     }
 
@@ -222,9 +225,9 @@ public sealed class FixedSequencerTests
     {
         _effects.Clear();
         applyInput();
-        if (_effects.ReplacesRecords)
+        if (_effects.ReplacesEarlierRecords)
         {
-            _disk = [.. _effects.RecordsToPersist];
+            _persistedRecords = [.. _effects.RecordsToPersist];
         }
 
         return [.. _effects.OutgoingMessages];

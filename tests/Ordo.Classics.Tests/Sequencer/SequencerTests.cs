@@ -230,7 +230,7 @@ public sealed partial class SequencerTests : IDisposable
             }
 
             Assert.Equal("", await ReadToEndAsync(flood[0]));
-            for (var count = 0; count < ServerHost.MaxConnections; count++)
+            for (var count = 0; count < DeliveryServerHost.MaxConnections; count++)
             {
                 flood.Add(await SendAsync(GetServerPort(0), ""));
             }
@@ -446,7 +446,7 @@ public sealed partial class SequencerTests : IDisposable
 
     private int FindServerProcessId(TestProcess sequencer, int server) =>
         UnixProcess
-            .GetDescendants(sequencer.Id)
+            .GetDescendantProcessIds(sequencer.ProcessId)
             .Single(child =>
                 UnixProcess.GetCommandLine(child).Contains($":{GetServerPort(server)} ", StringComparison.Ordinal)
             );

@@ -39,7 +39,7 @@ public sealed class ApiClientTests
         using var second = new FakeHttpServer(SuccessResponse);
         Assert.Equal(
             7,
-            new ApiClient([first.Server, second.Server]).Send(DeleteRequest).GetProperty("first").GetInt32()
+            new ApiClient([first.Address, second.Address]).Send(DeleteRequest).GetProperty("first").GetInt32()
         );
         Assert.Equal(Assert.Single(first.Requests).Split("Host:")[0], Assert.Single(second.Requests).Split("Host:")[0]);
     }
@@ -52,7 +52,7 @@ public sealed class ApiClientTests
         using var second = new FakeHttpServer(SuccessResponse);
         Assert.Equal(
             7,
-            new ApiClient([offline.Server, second.Server]).Send(DeleteRequest).GetProperty("first").GetInt32()
+            new ApiClient([offline.Address, second.Address]).Send(DeleteRequest).GetProperty("first").GetInt32()
         );
     }
 
@@ -61,7 +61,7 @@ public sealed class ApiClientTests
     {
         using var first = new FakeHttpServer(UnavailableResponse, SuccessResponse);
         using var second = new FakeHttpServer(SuccessResponse, SuccessResponse);
-        var client = new ApiClient([first.Server, second.Server]);
+        var client = new ApiClient([first.Address, second.Address]);
         client.Send(DeleteRequest);
         client.Send(DeleteRequest);
         Assert.Equal(2, second.Requests.Count);
@@ -77,7 +77,7 @@ public sealed class ApiClientTests
         using var third = new FakeHttpServer(SuccessResponse);
         Assert.Equal(
             7,
-            new ApiClient([first.Server, second.Server, third.Server])
+            new ApiClient([first.Address, second.Address, third.Address])
                 .Send(RequestWithIdempotencyKey)
                 .GetProperty("first")
                 .GetInt32()
@@ -94,10 +94,10 @@ public sealed class ApiClientTests
         using var outcomeUnknown = new FakeHttpServer(OutcomeUnknownResponse);
         using var disconnecting = new FakeHttpServer(FakeHttpServer.CloseWithoutResponse);
         using var other = new FakeHttpServer(SuccessResponse);
-        Assert.Equal("Nobody knows.", GetErrorMessage([outcomeUnknown.Server, other.Server], DeleteRequest));
+        Assert.Equal("Nobody knows.", GetErrorMessage([outcomeUnknown.Address, other.Address], DeleteRequest));
         Assert.StartsWith(
             "It is unknown whether this was done",
-            GetErrorMessage([disconnecting.Server, other.Server], DeleteRequest),
+            GetErrorMessage([disconnecting.Address, other.Address], DeleteRequest),
             StringComparison.Ordinal
         );
     }
@@ -108,11 +108,11 @@ public sealed class ApiClientTests
         using var server = new FakeHttpServer(
             FakeHttpServer.CreateResponse(409, """{"title":"Conflict","detail":"It exists\nwith step 2."}""")
         );
-        Assert.Equal("It exists with step 2.", GetErrorMessage([server.Server], DeleteRequest));
+        Assert.Equal("It exists with step 2.", GetErrorMessage([server.Address], DeleteRequest));
         using var other = new FakeHttpServer(FakeHttpServer.CreateResponse(404, "<html>"));
-        Assert.Contains("404", GetErrorMessage([other.Server], DeleteRequest), StringComparison.Ordinal);
+        Assert.Contains("404", GetErrorMessage([other.Address], DeleteRequest), StringComparison.Ordinal);
         using var nonOrdoServer = new FakeHttpServer(FakeHttpServer.CreateResponse(200, "<html>"));
-        Assert.Contains("--server", GetErrorMessage([nonOrdoServer.Server], DeleteRequest), StringComparison.Ordinal);
+        Assert.Contains("--server", GetErrorMessage([nonOrdoServer.Address], DeleteRequest), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -123,7 +123,7 @@ public sealed class ApiClientTests
         using var first = new FakeHttpServer(UnavailableResponse);
         Assert.Equal(
             "No leader.",
-            GetErrorMessage([offline.Server, first.Server], RequestWithIdempotencyKey, NoRetryTimeouts)
+            GetErrorMessage([offline.Address, first.Address], RequestWithIdempotencyKey, NoRetryTimeouts)
         );
     }
 
@@ -133,9 +133,9 @@ public sealed class ApiClientTests
         using var first = new FakeHttpServer();
         using var second = new FakeHttpServer();
         Assert.Empty(first.Requests.Concat(second.Requests));
-        var error = GetErrorMessage([first.Server, second.Server], RequestWithIdempotencyKey, NoRetryTimeouts);
+        var error = GetErrorMessage([first.Address, second.Address], RequestWithIdempotencyKey, NoRetryTimeouts);
         Assert.Equal(
-            $"No answer: {first.Server}, {second.Server} refused the connection. Start a cluster with 'ordo up', or name one with --server.",
+            $"No answer: {first.Address}, {second.Address} refused the connection. Start a cluster with 'ordo up', or name one with --server.",
             error
         );
     }
@@ -168,7 +168,7 @@ public sealed class ApiClientTests
         using var second = new FakeHttpServer(UnavailableResponse);
         Assert.Equal(
             "It is unknown whether this was done: No leader.",
-            GetErrorMessage([first.Server, second.Server], RequestWithIdempotencyKey, NoRetryTimeouts)
+            GetErrorMessage([first.Address, second.Address], RequestWithIdempotencyKey, NoRetryTimeouts)
         );
     }
 
@@ -176,7 +176,7 @@ public sealed class ApiClientTests
     public void Send_returns_the_HTTP_status_code()
     {
         using var server = new FakeHttpServer(FakeHttpServer.CreateResponse(201, "{}"));
-        new ApiClient([server.Server]).Send(new ApiRequest("PUT", "/v1/sequences/a") { Body = "{}" }, out var status);
+        new ApiClient([server.Address]).Send(new ApiRequest("PUT", "/v1/sequences/a") { Body = "{}" }, out var status);
         Assert.Equal(201, status);
     }
 

@@ -21,12 +21,12 @@ internal sealed class FakeHttpServer : IDisposable
     public FakeHttpServer(params string[] responses)
     {
         _listener.Start();
-        Server = new ApiServer("127.0.0.1", ((IPEndPoint)_listener.LocalEndpoint).Port);
+        Address = new ApiServer("127.0.0.1", ((IPEndPoint)_listener.LocalEndpoint).Port);
         _serveTask = Task.Run(() => ServeAsync(responses));
     }
 
     /// <summary>Where it listens.</summary>
-    public ApiServer Server { get; }
+    public ApiServer Address { get; }
 
     /// <summary>The requests it read, as they came.</summary>
     public IReadOnlyList<string> Requests

@@ -22,7 +22,7 @@ public sealed class HttpResponseParserTests
         for (var readSize = 1; readSize <= text.Length; readSize++)
         {
             var response = HttpResponseParser.Read(new ShortReadStream(text, readSize));
-            Assert.Equal((status, body), (response.Status, Encoding.ASCII.GetString(response.Body.Span)));
+            Assert.Equal((status, body), (response.StatusCode, Encoding.ASCII.GetString(response.Body.Span)));
         }
     }
 

@@ -9,10 +9,10 @@ internal sealed class FakeWorkload : IBenchmarkWorkload
     private static readonly TimeSpan SlowRequestDelay = TimeSpan.FromMilliseconds(1);
 
     private readonly Lock _lock = new();
-    private readonly List<int> _requestedMembers = [];
+    private readonly List<int> _requestedMemberIndexes = [];
     private readonly List<(int Count, TaskCompletionSource Reached)> _waiters = [];
     private long _lastId;
-    private int _usageCounter;
+    private int _resourceUsageCallCount;
 
     public int MemberCount => 3;
 
@@ -31,22 +31,22 @@ internal sealed class FakeWorkload : IBenchmarkWorkload
 
     public int InFlightCount { get; private set; }
 
-    public IReadOnlyList<int> RequestedMembers
+    public IReadOnlyList<int> RequestedMemberIndexes
     {
         get
         {
             lock (_lock)
             {
-                return [.. _requestedMembers];
+                return [.. _requestedMemberIndexes];
             }
         }
     }
 
     /// <summary>Who leads, each time somebody asks; then the last member.</summary>
-    public Queue<int> ScriptedLeaders { get; init; } = new();
+    public Queue<int> ScriptedLeaderIndexes { get; init; } = new();
 
-    public Task<int> FindLeaderAsync(CancellationToken stop) =>
-        Task.FromResult(ScriptedLeaders.TryDequeue(out var leader) ? leader : 2);
+    public Task<int> FindLeaderIndexAsync(CancellationToken stop) =>
+        Task.FromResult(ScriptedLeaderIndexes.TryDequeue(out var leader) ? leader : 2);
 
     public void BeginRun() => _lastId = 0;
 
@@ -56,18 +56,18 @@ internal sealed class FakeWorkload : IBenchmarkWorkload
         lock (_lock)
         {
             var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            _waiters.Add((_requestedMembers.Count + additionalCount, reached));
+            _waiters.Add((_requestedMemberIndexes.Count + additionalCount, reached));
             return reached.Task;
         }
     }
 
-    public async ValueTask<long> SendRequestAsync(int member)
+    public async ValueTask<long> RequestIdsAsync(int member)
     {
         bool isFast;
         lock (_lock)
         {
             InFlightCount++;
-            isFast = _requestedMembers.Count < FastRequestCount;
+            isFast = _requestedMemberIndexes.Count < FastRequestCount;
         }
 
         await ResponseGate;
@@ -84,11 +84,11 @@ internal sealed class FakeWorkload : IBenchmarkWorkload
         lock (_lock)
         {
             InFlightCount--;
-            _requestedMembers.Add(member);
+            _requestedMemberIndexes.Add(member);
             _lastId += _lastId + 1 == SkippedId ? 2 : 1;
             foreach (var (count, reached) in _waiters)
             {
-                if (_requestedMembers.Count >= count)
+                if (_requestedMemberIndexes.Count >= count)
                 {
                     reached.TrySetResult();
                 }
@@ -99,5 +99,5 @@ internal sealed class FakeWorkload : IBenchmarkWorkload
     }
 
     public MemberResourceUsage GetResourceUsage() =>
-        new(_usageCounter, TimeSpan.FromSeconds(_usageCounter), _usageCounter++);
+        new(_resourceUsageCallCount, TimeSpan.FromSeconds(_resourceUsageCallCount), _resourceUsageCallCount++);
 }

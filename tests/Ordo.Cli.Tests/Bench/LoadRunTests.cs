@@ -18,13 +18,13 @@ public sealed class LoadRunTests
     {
         var workload = new FakeWorkload();
         var result = await RunAsync(workload, callers, target, members.Length);
-        Assert.Equal(members, workload.RequestedMembers.Distinct().Order());
-        Assert.Null(result.Violation);
-        Assert.Equal(workload.RequestedMembers.Count, result.TotalRequests);
+        Assert.Equal(members, workload.RequestedMemberIndexes.Distinct().Order());
+        Assert.Null(result.IdViolation);
+        Assert.Equal(workload.RequestedMemberIndexes.Count, result.TotalRequestCount);
         Assert.InRange(
-            result.MeasuredRequests,
+            result.MeasuredRequestCount,
             RequestsPerPhase - callers,
-            result.TotalRequests - RequestsPerPhase + callers
+            result.TotalRequestCount - RequestsPerPhase + callers
         );
         Assert.Equal(new MemberResourceUsage(1, TimeSpan.FromSeconds(1), 1), result.MemberUsage);
     }
@@ -33,7 +33,7 @@ public sealed class LoadRunTests
     public async Task Detects_a_skipped_id()
     {
         var result = await RunAsync(new FakeWorkload { SkippedId = 3 }, callers: 2, LoadPlan.AllMembersTarget);
-        Assert.Equal("3 was given to nobody, and 4 was", result.Violation);
+        Assert.Equal("3 was given to nobody, and 4 was", result.IdViolation);
     }
 
     [Fact]
@@ -51,7 +51,7 @@ public sealed class LoadRunTests
         );
         Assert.Equal("no more", (await Assert.ThrowsAsync<CommandException>(() => running)).Message);
         Assert.Equal(0, workload.InFlightCount);
-        Assert.InRange(workload.RequestedMembers.Count, 10, capacity - 1); // The others did not go on until the recorder was full.
+        Assert.InRange(workload.RequestedMemberIndexes.Count, 10, capacity - 1); // The others did not go on until the recorder was full.
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public sealed class LoadRunTests
         await responsesReceived;
         extensionTimer.Fire();
 
-        Assert.Null((await running).Violation);
+        Assert.Null((await running).IdViolation);
     }
 
     [Fact]
@@ -113,7 +113,7 @@ public sealed class LoadRunTests
         );
         var failure = await Assert.ThrowsAsync<CommandException>(() => running);
         Assert.Contains("make --warm-up shorter", failure.Message, StringComparison.Ordinal);
-        Assert.InRange(workload.RequestedMembers.Count, RequestsPerPhase, RequestsPerPhase + 3);
+        Assert.InRange(workload.RequestedMemberIndexes.Count, RequestsPerPhase, RequestsPerPhase + 3);
     }
 
     [Fact]
@@ -136,8 +136,8 @@ public sealed class LoadRunTests
         await timers.WaitForNextTimerAsync();
         workload.FastRequestCount = int.MaxValue; // It is measured now.
         var result = await running;
-        Assert.InRange(result.TotalRequests, capacity, capacity + 3);
-        Assert.Null(result.Violation);
+        Assert.InRange(result.TotalRequestCount, capacity, capacity + 3);
+        Assert.Null(result.IdViolation);
         Assert.Contains(
             "of 3600 s: no more than 100000 requests are kept",
             Assert.Single(result.Warnings),
@@ -150,7 +150,7 @@ public sealed class LoadRunTests
     [InlineData(LoadPlan.AllMembersTarget, 0)]
     public async Task Leader_change_causes_a_warning_only_when_targeting_the_leader(string target, int warningCount)
     {
-        var result = await RunAsync(new FakeWorkload { ScriptedLeaders = new([2, 0]) }, callers: 1, target);
+        var result = await RunAsync(new FakeWorkload { ScriptedLeaderIndexes = new([2, 0]) }, callers: 1, target);
         Assert.Equal(warningCount, result.Warnings.Count);
         Assert.All(result.Warnings, warning =>
             Assert.Contains("another member leads now", warning, StringComparison.Ordinal)
@@ -177,7 +177,7 @@ public sealed class LoadRunTests
         {
             var timer = await timers.WaitForNextTimerAsync();
             await workload.WaitForResponsesAsync(RequestsPerPhase);
-            while (workload.RequestedMembers.Distinct().Count() < members)
+            while (workload.RequestedMemberIndexes.Distinct().Count() < members)
             {
                 await workload.WaitForResponsesAsync(1);
             }

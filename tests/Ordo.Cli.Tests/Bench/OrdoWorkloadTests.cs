@@ -34,9 +34,9 @@ public sealed class OrdoWorkloadTests
     {
         Assert.Equal(
             1,
-            OrdoWorkload.FindLatestLeader([CreateClusterInfo(5, 3), CreateClusterInfo(6, 1), CreateClusterInfo(5, 3)])
+            OrdoWorkload.FindLatestLeaderId([CreateClusterInfo(5, 3), CreateClusterInfo(6, 1), CreateClusterInfo(5, 3)])
         );
-        Assert.Null(OrdoWorkload.FindLatestLeader([CreateClusterInfo(5, 3), CreateClusterInfo(6, null)]));
+        Assert.Null(OrdoWorkload.FindLatestLeaderId([CreateClusterInfo(5, 3), CreateClusterInfo(6, null)]));
     }
 
     [Fact]

@@ -37,8 +37,8 @@ public sealed class SampleRecorderTests
             .Range(1, 100)
             .Select(n => (number: (long)n, latency: TimeSpan.FromMilliseconds(101 - n)));
         var recorder = CreateRecorder([(0, TimeSpan.FromHours(1)), .. samples, (101, TimeSpan.FromHours(1))]);
-        Assert.Equal((51, 100), recorder.ComputePercentiles(1, 101));
-        Assert.Equal((0, 0), recorder.ComputePercentiles(1, 1));
+        Assert.Equal((51, 100), recorder.ComputeLatencyPercentiles(1, 101));
+        Assert.Equal((0, 0), recorder.ComputeLatencyPercentiles(1, 1));
     }
 
     private static SampleRecorder CreateRecorder(IEnumerable<(long Number, TimeSpan Latency)> samples)

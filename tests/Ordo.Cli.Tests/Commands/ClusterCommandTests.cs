@@ -27,7 +27,7 @@ public sealed class ClusterCommandTests
         using var healthy = new FakeHttpServer(HealthyResponse);
         using var unused = new FakeHttpServer(HealthyResponse);
         var cluster = ClusterCommand.FetchStatus(
-            [leaderless.Server, restarted.Server, healthy.Server, unused.Server],
+            [leaderless.Address, restarted.Address, healthy.Address, unused.Address],
             TimeSpan.FromMinutes(1)
         );
         Assert.Equal(3, cluster.GetProperty("term").GetInt32());
@@ -41,7 +41,7 @@ public sealed class ClusterCommandTests
         Assert.Equal(
             2,
             ClusterCommand
-                .FetchStatus([leaderless.Server, restarted.Server], TimeSpan.FromMinutes(1))
+                .FetchStatus([leaderless.Address, restarted.Address], TimeSpan.FromMinutes(1))
                 .GetProperty("term")
                 .GetInt32()
         );
@@ -53,7 +53,7 @@ public sealed class ClusterCommandTests
         using var server = new FakeHttpServer(NoLeaderResponse, NoLeaderResponse, HealthyResponse);
         Assert.Equal(
             3,
-            ClusterCommand.FetchStatus([server.Server], TimeSpan.FromMinutes(1)).GetProperty("term").GetInt32()
+            ClusterCommand.FetchStatus([server.Address], TimeSpan.FromMinutes(1)).GetProperty("term").GetInt32()
         );
     }
 
@@ -61,6 +61,6 @@ public sealed class ClusterCommandTests
     public void Status_reports_no_leader_after_the_timeout()
     {
         using var server = new FakeHttpServer(NoLeaderResponse);
-        Assert.Equal(0, ClusterCommand.FetchStatus([server.Server], TimeSpan.Zero).GetProperty("term").GetInt32());
+        Assert.Equal(0, ClusterCommand.FetchStatus([server.Address], TimeSpan.Zero).GetProperty("term").GetInt32());
     }
 }

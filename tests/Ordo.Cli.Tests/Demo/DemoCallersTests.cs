@@ -10,29 +10,29 @@ public sealed class DemoCallersTests : IDisposable
 {
     private const int RecorderCapacity = 1000;
 
-    private readonly CancellationTokenSource _stop = new();
-    private readonly DemoStatistics _state = new(new SampleRecorder(RecorderCapacity, callers: 3), callers: 3);
+    private readonly CancellationTokenSource _stopSource = new();
+    private readonly DemoStatistics _statistics = new(new SampleRecorder(RecorderCapacity, callers: 3), callers: 3);
     private long _lastId;
 
     [Fact]
     public async Task Failing_caller_stops_the_other_callers()
     {
-        var running = new DemoCallers(_state, _stop).RunAsync([
+        var running = new DemoCallers(_statistics, _stopSource).RunAsync([
             NextAsync,
             NextAsync,
             () => Task.FromException<long>(new CommandException("none")),
         ]);
         Assert.Equal("none", (await Assert.ThrowsAsync<CommandException>(() => running)).Message);
-        Assert.True(_stop.IsCancellationRequested);
-        Assert.False(_state.IsRecorderFull); // It is not what ended them.
+        Assert.True(_stopSource.IsCancellationRequested);
+        Assert.False(_statistics.IsRecorderFull); // It is not what ended them.
     }
 
     [Fact]
     public async Task Callers_stop_when_the_recorder_is_full()
     {
-        await new DemoCallers(_state, _stop).RunAsync([NextAsync, NextAsync, NextAsync]);
-        Assert.True(_stop.IsCancellationRequested && _state.IsRecorderFull);
-        Assert.InRange(_state.IdCount, RecorderCapacity, RecorderCapacity + 2);
+        await new DemoCallers(_statistics, _stopSource).RunAsync([NextAsync, NextAsync, NextAsync]);
+        Assert.True(_stopSource.IsCancellationRequested && _statistics.IsRecorderFull);
+        Assert.InRange(_statistics.IdCount, RecorderCapacity, RecorderCapacity + 2);
     }
 
     [Fact]
@@ -41,31 +41,31 @@ public sealed class DemoCallersTests : IDisposable
         var before = Stopwatch.GetTimestamp();
         var killedAt = before + Stopwatch.Frequency;
         var after = killedAt + 1;
-        _state.RecordId(caller: 0, id: 1, after);
-        _state.RecordId(caller: 1, id: 2, after);
-        _state.RecordId(caller: 1, id: 3, after);
-        _state.RecordId(caller: 2, id: 4, before);
-        Assert.False(_state.AllCallersWereServedSince(killedAt));
-        _state.RecordId(caller: 2, id: 5, after);
-        Assert.True(_state.AllCallersWereServedSince(killedAt));
+        _statistics.RecordId(caller: 0, id: 1, after);
+        _statistics.RecordId(caller: 1, id: 2, after);
+        _statistics.RecordId(caller: 1, id: 3, after);
+        _statistics.RecordId(caller: 2, id: 4, before);
+        Assert.False(_statistics.AllCallersWereServedSince(killedAt));
+        _statistics.RecordId(caller: 2, id: 5, after);
+        Assert.True(_statistics.AllCallersWereServedSince(killedAt));
     }
 
     [Fact]
     public void Tracks_the_longest_stall_and_wait_until_reset()
     {
         var minute = 60 * Stopwatch.Frequency;
-        _state.RecordId(caller: 0, id: 1, Stopwatch.GetTimestamp() - minute);
-        Assert.True(_state.GetLongestWait() >= TimeSpan.FromMinutes(1));
-        var stall = _state.GetLongestStall();
-        Assert.True(_state.GetLongestStall() >= stall); // The present one is included.
-        _state.RecordId(caller: 1, id: 2, Stopwatch.GetTimestamp());
-        Assert.True(_state.GetLongestStall() >= stall);
-        _state.ResetWaitTimes();
-        Assert.Equal(TimeSpan.Zero, _state.GetLongestWait());
-        Assert.Equal((2, 2), (_state.IdCount, _state.HighestId));
+        _statistics.RecordId(caller: 0, id: 1, Stopwatch.GetTimestamp() - minute);
+        Assert.True(_statistics.GetLongestCallerWait() >= TimeSpan.FromMinutes(1));
+        var stall = _statistics.GetLongestStall();
+        Assert.True(_statistics.GetLongestStall() >= stall); // The present one is included.
+        _statistics.RecordId(caller: 1, id: 2, Stopwatch.GetTimestamp());
+        Assert.True(_statistics.GetLongestStall() >= stall);
+        _statistics.ResetWaitTimes();
+        Assert.Equal(TimeSpan.Zero, _statistics.GetLongestCallerWait());
+        Assert.Equal((2, 2), (_statistics.IdCount, _statistics.HighestId));
     }
 
-    public void Dispose() => _stop.Dispose();
+    public void Dispose() => _stopSource.Dispose();
 
     private Task<long> NextAsync() => Task.FromResult(Interlocked.Increment(ref _lastId));
 }

@@ -18,12 +18,12 @@ public sealed class LiveDemoViewTests
     [Fact]
     public void Frame_fits_80_columns_and_shows_killed_members()
     {
-        var state = new DemoStatistics(new SampleRecorder(10, 1), callers: 1);
-        state.RecordId(caller: 0, id: 7, Stopwatch.GetTimestamp());
+        var statistics = new DemoStatistics(new SampleRecorder(10, 1), callers: 1);
+        statistics.RecordId(caller: 0, id: 7, Stopwatch.GetTimestamp());
         var events = Enumerable
             .Range(1, 11)
             .Select(n => PlainDemoView.FormatEvent(TimeSpan.FromSeconds(n), new string('x', 50 + (n * 5))));
-        var lines = Render(state, events).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        var lines = Render(statistics, events).Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
         Assert.All(lines, line => Assert.InRange(line.TrimEnd().Length, 0, 80));
         Assert.InRange(lines.Length, 1, 24);
@@ -35,7 +35,7 @@ public sealed class LiveDemoViewTests
         );
     }
 
-    private static string Render(DemoStatistics state, IEnumerable<string> events)
+    private static string Render(DemoStatistics statistics, IEnumerable<string> events)
     {
         var output = new StringWriter();
         var console = AnsiConsole.Create(
@@ -47,7 +47,7 @@ public sealed class LiveDemoViewTests
             }
         );
         console.Profile.Width = 80;
-        console.Write(LiveDemoView.BuildFrame(state, 1234, Members, events));
+        console.Write(LiveDemoView.BuildFrame(statistics, 1234, Members, events));
         return output.ToString();
     }
 }

@@ -11,59 +11,59 @@ namespace Ordo.Cli.Tests.Local;
 /// <summary>What the first start of a cluster leaves behind, and what the next one makes of it.</summary>
 public sealed class LocalClusterDirectoryTests : IDisposable
 {
-    private readonly string _root = Directory.CreateTempSubdirectory("ordo-folder-").FullName;
-    private readonly int _freePort = ClusterPorts.FindFreeBasePort(3);
+    private readonly string _rootPath = Directory.CreateTempSubdirectory("ordo-folder-").FullName;
+    private readonly int _freeBasePort = ClusterPorts.FindFreeBasePort(3);
 
-    private string DataPath => Path.Combine(_root, "data");
+    private string DataPath => Path.Combine(_rootPath, "data");
 
-    public void Dispose() => Directory.Delete(_root, recursive: true);
+    public void Dispose() => Directory.Delete(_rootPath, recursive: true);
 
     [Fact]
     public void Port_in_use_leaves_no_directory_behind()
     {
-        using var listener = new TcpListener(IPAddress.Loopback, _freePort + 10);
+        using var listener = new TcpListener(IPAddress.Loopback, _freeBasePort + 10);
         listener.Start();
-        Assert.Contains("is taken", AssertOpenFails(3, _freePort).Message, StringComparison.Ordinal);
+        Assert.Contains("is taken", AssertOpenFails(3, _freeBasePort).Message, StringComparison.Ordinal);
         Assert.False(Directory.Exists(DataPath));
     }
 
     [Fact]
     public void Directory_of_a_cluster_that_never_started_is_replaced()
     {
-        OpenDirectory(3, _freePort).Dispose();
-        using var recreated = OpenDirectory(2, _freePort + 1);
-        Assert.Equal(ClusterFile.Create(2, _freePort + 1).Members, recreated.Cluster.Members);
+        OpenDirectory(3, _freeBasePort).Dispose();
+        using var recreated = OpenDirectory(2, _freeBasePort + 1);
+        Assert.Equal(ClusterFile.Create(2, _freeBasePort + 1).Members, recreated.ClusterFile.Members);
         Assert.False(Directory.Exists(Path.Combine(DataPath, "member-3")));
     }
 
     [Fact]
     public void Directory_of_a_started_cluster_rejects_different_settings()
     {
-        OpenDirectory(3, _freePort).Dispose();
+        OpenDirectory(3, _freeBasePort).Dispose();
         using (var member = MemberDirectory.Open(Path.Combine(DataPath, "member-3"), new MemberId(3)))
         {
-            member.UpdateIdentity(member.Identity with { HasStarted = true });
+            member.UpdateIdentity(member.Identity with { HasEverStarted = true });
         }
 
-        Assert.Equal(CommandException.UsageExitCode, AssertOpenFails(2, _freePort).ExitCode);
-        Assert.Equal(CommandException.UsageExitCode, AssertOpenFails(3, _freePort + 1).ExitCode);
+        Assert.Equal(CommandException.UsageExitCode, AssertOpenFails(2, _freeBasePort).ExitCode);
+        Assert.Equal(CommandException.UsageExitCode, AssertOpenFails(3, _freeBasePort + 1).ExitCode);
         using var reopened = OpenDirectory(null, null);
-        Assert.Equal(3, reopened.Cluster.Members.Count);
+        Assert.Equal(3, reopened.ClusterFile.Members.Count);
     }
 
     [Fact]
     public void Missing_member_directory_prevents_replacing_the_cluster()
     {
-        OpenDirectory(3, _freePort).Dispose();
+        OpenDirectory(3, _freeBasePort).Dispose();
         Directory.Delete(Path.Combine(DataPath, "member-1"), recursive: true);
-        Assert.Equal(CommandException.UsageExitCode, AssertOpenFails(2, _freePort).ExitCode);
+        Assert.Equal(CommandException.UsageExitCode, AssertOpenFails(2, _freeBasePort).ExitCode);
     }
 
     [Fact]
     public void File_at_the_data_path_is_reported_with_a_hint()
     {
         File.WriteAllText(DataPath, "a page");
-        Assert.Contains("Give --data a directory", AssertOpenFails(3, _freePort).Message, StringComparison.Ordinal);
+        Assert.Contains("Give --data a directory", AssertOpenFails(3, _freeBasePort).Message, StringComparison.Ordinal);
     }
 
     private LocalClusterDirectory OpenDirectory(int? members, int? basePort) =>

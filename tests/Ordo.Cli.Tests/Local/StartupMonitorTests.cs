@@ -51,20 +51,24 @@ public sealed class StartupMonitorTests
     /// <summary>Members that become ready on request.</summary>
     private sealed class StartupMonitorHarness : IClusterReporter
     {
-        private readonly Dictionary<int, TaskCompletionSource> _ready = Members.ToDictionary(
+        private readonly Dictionary<int, TaskCompletionSource> _readySignalsByMemberId = Members.ToDictionary(
             member => member.Id,
             _ => new TaskCompletionSource()
         );
         private readonly Channel<string> _reports = Channel.CreateUnbounded<string>();
 
         public StartupMonitorHarness() =>
-            Monitor = new StartupMonitor(Members, (member, stop) => _ready[member.Id].Task.WaitAsync(stop), this);
+            Monitor = new StartupMonitor(
+                Members,
+                (member, stop) => _readySignalsByMemberId[member.Id].Task.WaitAsync(stop),
+                this
+            );
 
         public StartupMonitor Monitor { get; }
 
         public bool HasNoReports => !_reports.Reader.TryRead(out _);
 
-        public void SetMemberReady(int member) => _ready[member].SetResult();
+        public void SetMemberReady(int member) => _readySignalsByMemberId[member].SetResult();
 
         public async Task<string> ReadReportAsync() =>
             await _reports.Reader.ReadAsync(TestContext.Current.CancellationToken);

@@ -111,7 +111,7 @@ public sealed class WalPrinterTests
     {
         var output = new StringWriter { NewLine = "\n" };
         var printer = createPrinter(output);
-        foreach (var item in LogDump.Read(disk))
+        foreach (var item in LogInspector.Read(disk))
         {
             printer.Write(item);
         }

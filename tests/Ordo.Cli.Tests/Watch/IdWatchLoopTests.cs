@@ -9,7 +9,7 @@ public sealed class IdWatchLoopTests : IDisposable
 {
     private readonly ManualTimeProvider _timeProvider = new();
     private readonly ConnectionMonitor _connectionMonitor = new();
-    private readonly CancellationTokenSource _stop = new();
+    private readonly CancellationTokenSource _stopSource = new();
     private readonly TaskCompletionSource<IdRange> _canceledRequestOutcome = new();
 
     [Fact]
@@ -54,7 +54,7 @@ public sealed class IdWatchLoopTests : IDisposable
     public void Dispose()
     {
         _connectionMonitor.Dispose();
-        _stop.Dispose();
+        _stopSource.Dispose();
     }
 
     /// <summary>A watch that has printed 7 and was stopped while it waited for the next id.</summary>
@@ -63,15 +63,15 @@ public sealed class IdWatchLoopTests : IDisposable
         var requestCount = 0;
         var secondRequestSent = new TaskCompletionSource();
         var watchTask = new IdWatchLoop(
-            new WatchOptions("s", Count: 1, TimeSpan.Zero, Json: false),
+            new WatchOptions("s", IdsPerRequest: 1, TimeSpan.Zero, PrintAsJson: false),
             RequestIdsAsync,
             _connectionMonitor,
             statistics,
             TextWriter.Null,
             _timeProvider
-        ).RunAsync(_stop.Token);
+        ).RunAsync(_stopSource.Token);
         await secondRequestSent.Task;
-        await _stop.CancelAsync();
+        await _stopSource.CancelAsync();
         return watchTask;
 
         async Task<IdRange> RequestIdsAsync(CancellationToken stop)

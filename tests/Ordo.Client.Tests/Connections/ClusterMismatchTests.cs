@@ -28,7 +28,7 @@ public sealed class ClusterMismatchTests
                 )
             ).ErrorCode
         );
-        Assert.Equal((0, 0), (cluster.GetIssuedCount("orders"), otherCluster.GetIssuedCount("orders")));
+        Assert.Equal((0, 0), (cluster.GetIssuedIdCount("orders"), otherCluster.GetIssuedIdCount("orders")));
     }
 
     [Fact]
@@ -41,7 +41,7 @@ public sealed class ClusterMismatchTests
             CreateOptionsWithClusterId(cluster.Id, foreignMember, member)
         );
         Assert.Equal(1, await client.GetSequence("orders").NextAsync());
-        Assert.Equal(0, otherCluster.GetIssuedCount("orders"));
+        Assert.Equal(0, otherCluster.GetIssuedIdCount("orders"));
     }
 
     [Fact]
@@ -65,7 +65,7 @@ public sealed class ClusterMismatchTests
         }
 
         Assert.Equal(OrdoErrorCode.ClusterMismatch, Assert.IsType<OrdoRejectedException>(failure).ErrorCode);
-        Assert.Equal(0, otherCluster.GetIssuedCount("orders"));
+        Assert.Equal(0, otherCluster.GetIssuedIdCount("orders"));
     }
 
     [Fact]
@@ -97,7 +97,7 @@ public sealed class ClusterMismatchTests
         Assert.Equal(OrdoErrorCode.ClusterMismatch, rejected.ErrorCode);
         rejected = await Assert.ThrowsAsync<OrdoRejectedException>(() => client.GetSequence("orders").GetAsync());
         Assert.Equal(OrdoErrorCode.ClusterMismatch, rejected.ErrorCode);
-        Assert.Equal(0, otherCluster.GetIssuedCount("orders"));
+        Assert.Equal(0, otherCluster.GetIssuedIdCount("orders"));
     }
 
     [Fact]
@@ -107,15 +107,15 @@ public sealed class ClusterMismatchTests
         await using var member = await FakeMember.StartAsync(cluster);
         await using var client = ClientHarness.CreateClient(ClientHarness.CreateOptions(members: member));
         var received = new TaskCompletionSource();
-        member.BehaviorSelector = _ => RequestBehavior.ApplyWithoutReply;
-        member.OnRequestReceived = _ => received.TrySetResult();
+        member.RequestBehaviorSelector = _ => RequestBehavior.ApplyWithoutReply;
+        member.OnNextIdRequestReceived = _ => received.TrySetResult();
         var call = client.GetSequence("orders").NextAsync().AsTask();
         await received.Task;
         await member.StopAsync();
         await using var foreignMember = await FakeMember.StartAsync(otherCluster, port: member.Port);
         var exception = await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => call);
         Assert.StartsWith("No member of the cluster is left", exception.Message, StringComparison.Ordinal); // It did not wait for its time to be over.
-        Assert.Equal((1, 0), (cluster.GetIssuedCount("orders"), otherCluster.GetIssuedCount("orders")));
+        Assert.Equal((1, 0), (cluster.GetIssuedIdCount("orders"), otherCluster.GetIssuedIdCount("orders")));
     }
 
     [Fact]
@@ -135,7 +135,7 @@ public sealed class ClusterMismatchTests
     {
         await using var member = await FakeMember.StartAsync(new FakeCluster());
         await using var unresponsive = await FakeMember.StartAsync(new FakeCluster());
-        unresponsive.BeforeCall = _ => new TaskCompletionSource().Task;
+        unresponsive.BeforeUnaryCall = _ => new TaskCompletionSource().Task;
         var settings = ClientSettings.FromOptions(
             ClientHarness.CreateOptions(members: [member, unresponsive]),
             TimeProvider.System,

@@ -22,7 +22,7 @@ public sealed class MemberConnectionTests
             )
         );
         Assert.Equal((StatusCode.Unavailable, false), (call.StatusCode, call.WasSent));
-        var stream = Assert.Throws<MemberCallException>(() => channel.OpenStream(CancellationToken.None));
+        var stream = Assert.Throws<MemberCallException>(() => channel.OpenNextIdStream(CancellationToken.None));
         Assert.Equal((StatusCode.Unavailable, false), (stream.StatusCode, stream.WasSent));
     }
 
@@ -56,8 +56,8 @@ public sealed class MemberConnectionTests
             )
         );
         using var cancellationSource = new CancellationTokenSource();
-        member.BeforeCall = _ => new TaskCompletionSource().Task;
-        member.OnCallReceived = _ =>
+        member.BeforeUnaryCall = _ => new TaskCompletionSource().Task;
+        member.OnUnaryCallReceived = _ =>
         {
             if (isCanceled)
             {
@@ -101,7 +101,7 @@ public sealed class MemberConnectionTests
     {
         await using var harness = await ClientHarness.StartAsync();
         var member = harness.Members[0];
-        member.CallErrorSelector = method =>
+        member.UnaryCallErrorSelector = method =>
             method == "OpenSession"
                 ? FakeCluster.CreateRpcException(StatusCode.ResourceExhausted, "session-quota-exceeded")
                 : null;
@@ -112,7 +112,7 @@ public sealed class MemberConnectionTests
             Assert.Equal(OrdoErrorCode.QuotaExceeded, rejected.ErrorCode);
         }
 
-        member.CallErrorSelector = _ => null;
+        member.UnaryCallErrorSelector = _ => null;
         Assert.Equal(1, await orders.NextAsync());
         Assert.Equal(1, member.TotalConnectionCount);
     }
@@ -124,7 +124,7 @@ public sealed class MemberConnectionTests
         var member = harness.Members[0];
         var orders = harness.Client.GetSequence("orders");
         Assert.Equal(1, await orders.NextAsync());
-        member.BeforeCall = method => method == "Get" ? new TaskCompletionSource().Task : Task.CompletedTask;
+        member.BeforeUnaryCall = method => method == "Get" ? new TaskCompletionSource().Task : Task.CompletedTask;
         var read = orders.GetAsync();
         await Assert.ThrowsAsync<OrdoUnavailableException>(() => read);
         Assert.Equal(2, await orders.NextAsync());
@@ -139,18 +139,18 @@ public sealed class MemberConnectionTests
         );
         var orders = harness.Client.GetSequence("orders");
         Assert.Equal(1, await orders.NextAsync());
-        var first = harness.Client.Connections.Current;
+        var first = harness.Client.ConnectionManager.CurrentConnection;
         var getCalls = 0;
         foreach (var member in harness.Members)
         {
-            member.BeforeCall = method =>
+            member.BeforeUnaryCall = method =>
                 method == "Get" && Interlocked.Increment(ref getCalls) == 1
                     ? new TaskCompletionSource().Task
                     : Task.CompletedTask;
         }
 
         Assert.Equal(1, (await orders.GetAsync())!.LastId);
-        Assert.NotSame(first, harness.Client.Connections.Current);
+        Assert.NotSame(first, harness.Client.ConnectionManager.CurrentConnection);
     }
 
     [Fact]
@@ -159,7 +159,7 @@ public sealed class MemberConnectionTests
         await using var harness = await ClientHarness.StartAsync(members: 2, timeout: ClientHarness.ShortTimeout);
         foreach (var member in harness.Members)
         {
-            member.CallErrorSelector = method =>
+            member.UnaryCallErrorSelector = method =>
                 method == "Describe" ? null : new RpcException(new Status(StatusCode.Internal, "Broken by the test."));
         }
 

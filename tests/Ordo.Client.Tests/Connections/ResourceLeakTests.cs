@@ -49,7 +49,8 @@ public sealed class ResourceLeakTests
         var member = harness.Members[0];
         var orders = harness.Client.GetSequence("orders");
         await orders.CreateAsync();
-        member.BeforeCall = method => method is "Get" or "List" ? new TaskCompletionSource().Task : Task.CompletedTask;
+        member.BeforeUnaryCall = method =>
+            method is "Get" or "List" ? new TaskCompletionSource().Task : Task.CompletedTask;
         for (var round = 0; round < 50; round++)
         {
             using var cancellationSource = new CancellationTokenSource();
@@ -73,7 +74,7 @@ public sealed class ResourceLeakTests
 
         await Wait.UntilAsync(() =>
             IsIdle(harness.Client)
-            && (member.OpenStreamCount, member.ActiveCallCount, member.OpenConnectionCount) == (0, 0, 1)
+            && (member.OpenStreamCount, member.ActiveUnaryCallCount, member.OpenConnectionCount) == (0, 0, 1)
         );
         Assert.Equal(1, member.TotalConnectionCount);
     }
@@ -118,7 +119,7 @@ public sealed class ResourceLeakTests
     }
 
     private static bool IsIdle(OrdoClient client) =>
-        (client.Streams.RunningStreamCount, client.Streams.PendingRequestCount) == (0, 0);
+        (client.StreamPool.RunningStreamCount, client.StreamPool.PendingRequestCount) == (0, 0);
 
     private static async Task ListSequencesAsync(OrdoClient client, CancellationToken cancellation)
     {
@@ -135,7 +136,7 @@ public sealed class ResourceLeakTests
             var failures = 0;
             foreach (var member in harness.Members)
             {
-                member.BehaviorSelector = item =>
+                member.RequestBehaviorSelector = item =>
                     item.Number % 5 == 0 && Interlocked.Increment(ref failures) <= 2
                         ? RequestBehavior.ApplyAndDisconnect
                         : RequestBehavior.Apply;

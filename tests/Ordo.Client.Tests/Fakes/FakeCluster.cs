@@ -13,7 +13,7 @@ internal sealed class FakeCluster
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<string, Sequence> _sequences = [];
-    private readonly Dictionary<ulong, Dictionary<ulong, NextItemReply>> _sessions = [];
+    private readonly Dictionary<ulong, Dictionary<ulong, NextItemReply>> _repliesBySessionId = [];
     private ulong _nextSessionId = 1;
 
     public Guid Id { get; } = Guid.NewGuid();
@@ -30,7 +30,7 @@ internal sealed class FakeCluster
         {
             lock (_lock)
             {
-                return _sessions.Count;
+                return _repliesBySessionId.Count;
             }
         }
     }
@@ -39,7 +39,7 @@ internal sealed class FakeCluster
     {
         lock (_lock)
         {
-            _sessions.Add(_nextSessionId, []);
+            _repliesBySessionId.Add(_nextSessionId, []);
             return _nextSessionId++;
         }
     }
@@ -48,7 +48,7 @@ internal sealed class FakeCluster
     {
         lock (_lock)
         {
-            return _sessions.Remove(id);
+            return _repliesBySessionId.Remove(id);
         }
     }
 
@@ -56,12 +56,12 @@ internal sealed class FakeCluster
     {
         lock (_lock)
         {
-            _sessions.Clear();
+            _repliesBySessionId.Clear();
         }
     }
 
     /// <summary>How many ids of a sequence were given.</summary>
-    public long GetIssuedCount(string name)
+    public long GetIssuedIdCount(string name)
     {
         lock (_lock)
         {
@@ -76,7 +76,7 @@ internal sealed class FakeCluster
     {
         lock (_lock)
         {
-            if (!_sessions.TryGetValue(session, out var responses))
+            if (!_repliesBySessionId.TryGetValue(session, out var responses))
             {
                 return CreateErrorReply(item, StatusCode.FailedPrecondition, "session-not-found");
             }
@@ -117,11 +117,11 @@ internal sealed class FakeCluster
     }
 
     /// <summary>Does a write of a session, once.</summary>
-    public T ApplyWrite<T>(SessionRequest request, Func<T> write)
+    public T ApplySessionWrite<T>(SessionRequest request, Func<T> write)
     {
         lock (_lock)
         {
-            if (!_sessions.TryGetValue(request.SessionId, out var responses))
+            if (!_repliesBySessionId.TryGetValue(request.SessionId, out var responses))
             {
                 throw CreateRpcException(StatusCode.FailedPrecondition, "session-not-found");
             }

@@ -42,7 +42,7 @@ internal sealed class FakeMember : IAsyncDisposable
     private WebApplication? _app;
     private int _totalConnectionCount;
     private int _openStreamCount;
-    private int _activeCallCount;
+    private int _activeUnaryCallCount;
 
     private FakeMember(FakeCluster cluster, int id)
     {
@@ -57,10 +57,10 @@ internal sealed class FakeMember : IAsyncDisposable
     public string Address => $"127.0.0.1:{Port}";
 
     /// <summary>What becomes of an item.</summary>
-    public Func<NextItem, RequestBehavior> BehaviorSelector { get; set; } = _ => RequestBehavior.Apply;
+    public Func<NextItem, RequestBehavior> RequestBehaviorSelector { get; set; } = _ => RequestBehavior.Apply;
 
     /// <summary>Fails calls with one answer; null does them.</summary>
-    public Func<string, RpcException?> CallErrorSelector { get; set; } = _ => null;
+    public Func<string, RpcException?> UnaryCallErrorSelector { get; set; } = _ => null;
 
     /// <summary>
     /// Answers an item in the test's own words, after it was treated; null for those of the treatment.
@@ -68,13 +68,13 @@ internal sealed class FakeMember : IAsyncDisposable
     public Func<NextItem, NextItemReply?> ReplyOverride { get; set; } = _ => null;
 
     /// <summary>Lets calls wait, except for streams.</summary>
-    public Func<string, Task> BeforeCall { get; set; } = _ => Task.CompletedTask;
+    public Func<string, Task> BeforeUnaryCall { get; set; } = _ => Task.CompletedTask;
 
     /// <summary>Told of each call that came, except for streams.</summary>
-    public Action<string> OnCallReceived { get; set; } = _ => { };
+    public Action<string> OnUnaryCallReceived { get; set; } = _ => { };
 
     /// <summary>Told of each item that came.</summary>
-    public Action<NextItem> OnRequestReceived { get; set; } = _ => { };
+    public Action<NextItem> OnNextIdRequestReceived { get; set; } = _ => { };
 
     /// <summary>The items of each frame that came.</summary>
     public List<int> RequestCountsPerFrame { get; } = [];
@@ -92,7 +92,7 @@ internal sealed class FakeMember : IAsyncDisposable
     public int OpenStreamCount => Volatile.Read(ref _openStreamCount);
 
     /// <summary>Calls that are under way, except for streams.</summary>
-    public int ActiveCallCount => Volatile.Read(ref _activeCallCount);
+    public int ActiveUnaryCallCount => Volatile.Read(ref _activeUnaryCallCount);
 
     public static Task<FakeMember> StartAsync(FakeCluster cluster, int id = 1, int? port = null) =>
         TestSetup.RetryAsync(async () =>
@@ -171,19 +171,19 @@ internal sealed class FakeMember : IAsyncDisposable
 
     public async ValueTask DisposeAsync() => await StopAsync();
 
-    private async Task<T> HandleCallAsync<T>(ServerCallContext call, Func<T> createReply)
+    private async Task<T> HandleUnaryCallAsync<T>(ServerCallContext call, Func<T> createReply)
     {
         var method = call.Method[(call.Method.LastIndexOf('/') + 1)..];
-        Interlocked.Increment(ref _activeCallCount);
+        Interlocked.Increment(ref _activeUnaryCallCount);
         try
         {
-            OnCallReceived(method);
-            await BeforeCall(method).WaitAsync(call.CancellationToken);
-            return CallErrorSelector(method) is { } failure ? throw failure : createReply();
+            OnUnaryCallReceived(method);
+            await BeforeUnaryCall(method).WaitAsync(call.CancellationToken);
+            return UnaryCallErrorSelector(method) is { } failure ? throw failure : createReply();
         }
         finally
         {
-            Interlocked.Decrement(ref _activeCallCount);
+            Interlocked.Decrement(ref _activeUnaryCallCount);
         }
     }
 
@@ -245,7 +245,7 @@ internal sealed class FakeMember : IAsyncDisposable
 
     private NextItemReply? HandleNextIdRequest(NextFrame frame, NextItem item, ServerCallContext call)
     {
-        var behavior = BehaviorSelector(item);
+        var behavior = RequestBehaviorSelector(item);
         var reply = behavior is RequestBehavior.Drop or RequestBehavior.ReplyUnavailable
             ? null
             : _cluster.ApplyNextIdRequest(frame.SessionId, frame.LowestPending, item);
@@ -254,7 +254,7 @@ internal sealed class FakeMember : IAsyncDisposable
             call.GetHttpContext().Abort();
         }
 
-        OnRequestReceived(item);
+        OnNextIdRequestReceived(item);
         return ReplyOverride(item)
             ?? behavior switch
             {
@@ -276,7 +276,7 @@ internal sealed class FakeMember : IAsyncDisposable
     private sealed class FakeClusterService(FakeMember member) : Cluster.ClusterBase
     {
         public override Task<DescribeReply> Describe(DescribeRequest request, ServerCallContext context) =>
-            member.HandleCallAsync(context, member.CreateDescribeReply);
+            member.HandleUnaryCallAsync(context, member.CreateDescribeReply);
     }
 
     private sealed class FakeSequencesService(FakeMember member) : Sequences.SequencesBase
@@ -284,40 +284,40 @@ internal sealed class FakeMember : IAsyncDisposable
         private readonly FakeCluster _cluster = member._cluster;
 
         public override Task<OpenSessionReply> OpenSession(OpenSessionRequest request, ServerCallContext context) =>
-            member.HandleCallAsync(context, () => new OpenSessionReply { SessionId = _cluster.OpenSession() });
+            member.HandleUnaryCallAsync(context, () => new OpenSessionReply { SessionId = _cluster.OpenSession() });
 
         public override Task<CloseSessionReply> CloseSession(CloseSessionRequest request, ServerCallContext context) =>
-            member.HandleCallAsync(context, () =>
+            member.HandleUnaryCallAsync(context, () =>
                 _cluster.EndSession(request.SessionId)
                     ? new CloseSessionReply()
                     : throw FakeCluster.CreateRpcException(StatusCode.NotFound, "session-not-found")
             );
 
         public override Task<Sequence> Create(CreateRequest request, ServerCallContext context) =>
-            member.HandleCallAsync(context, () =>
-                _cluster.ApplyWrite(request.Session, () => _cluster.CreateSequence(request))
+            member.HandleUnaryCallAsync(context, () =>
+                _cluster.ApplySessionWrite(request.Session, () => _cluster.CreateSequence(request))
             );
 
         public override Task<Sequence> SetKeyRetention(SetKeyRetentionRequest request, ServerCallContext context) =>
-            member.HandleCallAsync(context, () =>
-                _cluster.ApplyWrite(request.Session, () => _cluster.SetKeyRetention(request))
+            member.HandleUnaryCallAsync(context, () =>
+                _cluster.ApplySessionWrite(request.Session, () => _cluster.SetKeyRetention(request))
                 ?? throw CreateNotFoundException()
             );
 
         public override Task<RemoveReply> Remove(RemoveRequest request, ServerCallContext context) =>
-            member.HandleCallAsync(context, () =>
-                _cluster.ApplyWrite(request.Session, () =>
+            member.HandleUnaryCallAsync(context, () =>
+                _cluster.ApplySessionWrite(request.Session, () =>
                     _cluster.RemoveSequence(request.Name) ? new RemoveReply() : throw CreateNotFoundException()
                 )
             );
 
         public override Task<Sequence> Get(GetRequest request, ServerCallContext context) =>
-            member.HandleCallAsync(context, () =>
+            member.HandleUnaryCallAsync(context, () =>
                 _cluster.FindSequence(request.Name) ?? throw CreateNotFoundException()
             );
 
         public override Task<ListReply> List(ListRequest request, ServerCallContext context) =>
-            member.HandleCallAsync(context, () =>
+            member.HandleUnaryCallAsync(context, () =>
                 new ListReply { Sequences = { _cluster.ListSequences(request.After) } }
             );
 

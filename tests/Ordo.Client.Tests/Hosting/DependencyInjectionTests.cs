@@ -46,7 +46,7 @@ public sealed class DependencyInjectionTests
         await host.StartAsync(TestContext.Current.CancellationToken);
         await host.Services.GetRequiredKeyedService<IOrdoClient>("eu").GetSequence("orders").NextAsync(3);
         await host.Services.GetRequiredKeyedService<IOrdoClient>("us").GetSequence("orders").NextAsync(5);
-        Assert.Equal((3, 5), (eu.Cluster.GetIssuedCount("orders"), us.Cluster.GetIssuedCount("orders")));
+        Assert.Equal((3, 5), (eu.Cluster.GetIssuedIdCount("orders"), us.Cluster.GetIssuedIdCount("orders")));
     }
 
     [Theory]

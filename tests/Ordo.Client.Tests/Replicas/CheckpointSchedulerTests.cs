@@ -15,11 +15,11 @@ public sealed class CheckpointSchedulerTests
         var scheduler = new CheckpointScheduler(topic, new ReplicaOptions(), isUnderTest: false);
         var message = new TopicMessage(Offset: 1, Data: default, ContentType: "", Timestamp: default, TopicId: 1);
 
-        ((FakeTopic)topic).SaveResult = Task.FromException(new OrdoRejectedException(reason, "Rejected."));
+        ((FakeTopic)topic).SaveCheckpointResult = Task.FromException(new OrdoRejectedException(reason, "Rejected."));
         await scheduler.SaveCheckpointAsync(message, () => [], cancellation);
         Assert.Equal(isFailure, scheduler.LastFailure is not null);
 
-        ((FakeTopic)topic).SaveResult = Task.CompletedTask;
+        ((FakeTopic)topic).SaveCheckpointResult = Task.CompletedTask;
         await scheduler.SaveCheckpointAsync(message, () => [], cancellation);
         Assert.Null(scheduler.LastFailure);
     }
@@ -27,13 +27,13 @@ public sealed class CheckpointSchedulerTests
     /// <summary>A topic whose checkpoints end with a given outcome.</summary>
     public class FakeTopic : DispatchProxy
     {
-        public Task SaveResult { get; set; } = Task.CompletedTask;
+        public Task SaveCheckpointResult { get; set; } = Task.CompletedTask;
 
         protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
             targetMethod?.Name switch
             {
                 nameof(ITopic.GetAsync) => Task.FromResult<TopicInfo?>(null),
-                nameof(ITopic.SaveCheckpointAsync) => SaveResult,
+                nameof(ITopic.SaveCheckpointAsync) => SaveCheckpointResult,
                 _ => "name",
             };
     }

@@ -28,8 +28,8 @@ public sealed class CancellationTests
             options.StallTimeout = ClientHarness.ShortStallTimeout
         );
         var received = new TaskCompletionSource();
-        harness.Members[0].BehaviorSelector = _ => RequestBehavior.ApplyWithoutReply;
-        harness.Members[0].OnRequestReceived = _ => received.TrySetResult();
+        harness.Members[0].RequestBehaviorSelector = _ => RequestBehavior.ApplyWithoutReply;
+        harness.Members[0].OnNextIdRequestReceived = _ => received.TrySetResult();
         using var cancellationSource = new CancellationTokenSource();
         var orders = harness.Client.GetSequence("orders");
         var call = orders.NextAsync(3, cancellationSource.Token).AsTask();
@@ -38,7 +38,7 @@ public sealed class CancellationTests
         var canceled = await Assert.ThrowsAsync<OrdoCanceledException>(() => call);
         Assert.Equal(cancellationSource.Token, canceled.CancellationToken);
         Assert.False(canceled.Outcome.IsCompleted);
-        harness.Members[0].BehaviorSelector = _ => RequestBehavior.Apply;
+        harness.Members[0].RequestBehaviorSelector = _ => RequestBehavior.Apply;
         var outcome = await canceled.Outcome;
         Assert.Equal((1, 3), (outcome.First, outcome.Last));
         Assert.Equal(4, await orders.NextAsync().AsTask());
@@ -49,8 +49,8 @@ public sealed class CancellationTests
     {
         await using var harness = await ClientHarness.StartAsync();
         var received = new TaskCompletionSource();
-        harness.Members[0].BehaviorSelector = _ => RequestBehavior.Drop;
-        harness.Members[0].OnRequestReceived = _ => received.TrySetResult();
+        harness.Members[0].RequestBehaviorSelector = _ => RequestBehavior.Drop;
+        harness.Members[0].OnNextIdRequestReceived = _ => received.TrySetResult();
         using var cancellationSource = new CancellationTokenSource();
         var call = harness.Client.GetSequence("orders").NextAsync(cancellationSource.Token).AsTask();
         await received.Task.WaitAsync(Wait.DefaultTimeout);
@@ -69,7 +69,7 @@ public sealed class CancellationTests
         var reportedIds = new List<long>();
         var (canceledAfterSend, canceledBeforeSend) = (0, 0);
         var connectGate = new TaskCompletionSource();
-        Array.ForEach([.. harness.Members], member => member.BeforeCall = _ => connectGate.Task);
+        Array.ForEach([.. harness.Members], member => member.BeforeUnaryCall = _ => connectGate.Task);
         for (var round = 0; round < 40; round++)
         {
             using var cancellationSource = new CancellationTokenSource();
@@ -79,7 +79,7 @@ public sealed class CancellationTests
                 // Cancel when every call observes the token, and an item is done but not yet answered.
                 foreach (var member in harness.Members)
                 {
-                    member.OnRequestReceived = _ =>
+                    member.OnNextIdRequestReceived = _ =>
                     {
                         allStarted.Task.Wait(Wait.DefaultTimeout);
                         cancellationSource.Cancel();
@@ -120,7 +120,7 @@ public sealed class CancellationTests
                 }
             }
 
-            Array.ForEach([.. harness.Members], member => member.OnRequestReceived = _ => { });
+            Array.ForEach([.. harness.Members], member => member.OnNextIdRequestReceived = _ => { });
         }
 
         Assert.True(
@@ -128,7 +128,7 @@ public sealed class CancellationTests
             $"{canceledAfterSend} cancelled after they had left, {canceledBeforeSend} before."
         );
         Assert.Equal(
-            Enumerable.Range(1, (int)harness.Cluster.GetIssuedCount("orders")).Select(id => (long)id),
+            Enumerable.Range(1, (int)harness.Cluster.GetIssuedIdCount("orders")).Select(id => (long)id),
             reportedIds.Order()
         );
     }

@@ -53,8 +53,8 @@ public sealed class ClientDisposalTests
         var received = new CountdownEvent(2);
         var bothReceived = new TaskCompletionSource();
         var gate = new TaskCompletionSource();
-        member.BeforeCall = method => method is "Get" or "Create" ? gate.Task : Task.CompletedTask;
-        member.OnCallReceived = method =>
+        member.BeforeUnaryCall = method => method is "Get" or "Create" ? gate.Task : Task.CompletedTask;
+        member.OnUnaryCallReceived = method =>
         {
             if (method is "Get" or "Create" && received.Signal())
             {
@@ -82,7 +82,7 @@ public sealed class ClientDisposalTests
         for (var round = 0; round < 50; round++)
         {
             var received = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            member.OnCallReceived = _ => received.TrySetResult();
+            member.OnUnaryCallReceived = _ => received.TrySetResult();
             var client = ClientHarness.CreateClient(ClientHarness.CreateOptions(members: member));
             var call = client.GetSequence("orders").NextAsync().AsTask();
             await received.Task;
@@ -108,9 +108,9 @@ public sealed class ClientDisposalTests
     {
         await using var member = await FakeMember.StartAsync(new FakeCluster());
         var received = new TaskCompletionSource();
-        member.OnCallReceived = _ => received.TrySetResult();
+        member.OnUnaryCallReceived = _ => received.TrySetResult();
         var gate = new TaskCompletionSource();
-        member.BeforeCall = _ => gate.Task;
+        member.BeforeUnaryCall = _ => gate.Task;
         var options = ClientHarness.CreateOptions(members: member);
         var client = new OrdoClient(
             ClientSettings.FromOptions(options, TimeProvider.System, new ThreadSafeRandom(TestSeed.Get()))
@@ -141,8 +141,8 @@ public sealed class ClientDisposalTests
         {
             client = provider.GetRequiredService<IOrdoClient>();
             Assert.Equal(1, await client.GetSequence("orders").NextAsync());
-            member.BehaviorSelector = _ => RequestBehavior.Drop;
-            member.OnRequestReceived = _ => received.TrySetResult();
+            member.RequestBehaviorSelector = _ => RequestBehavior.Drop;
+            member.OnNextIdRequestReceived = _ => received.TrySetResult();
             call = client.GetSequence("orders").NextAsync().AsTask();
             await received.Task;
         }

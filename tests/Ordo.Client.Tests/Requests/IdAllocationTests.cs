@@ -39,21 +39,21 @@ public sealed class IdAllocationTests
         var receivedCount = 0;
         var allReceived = new TaskCompletionSource();
         var orders = harness.Client.GetSequence("orders");
-        member.OnRequestReceived = item =>
+        member.OnNextIdRequestReceived = item =>
         {
             if (Interlocked.Increment(ref receivedCount) == 3000)
             {
                 allReceived.SetResult();
             }
         };
-        member.BehaviorSelector = _ => RequestBehavior.ApplyWithoutReply;
+        member.RequestBehaviorSelector = _ => RequestBehavior.ApplyWithoutReply;
         var calls = Enumerable.Range(0, 3000).Select(_ => orders.NextAsync().AsTask()).ToList();
         await allReceived.Task; // Nothing makes the client send anything twice.
         Assert.Equal(3, harness.Cluster.OpenSessionCount);
-        member.BehaviorSelector = _ => RequestBehavior.Apply;
+        member.RequestBehaviorSelector = _ => RequestBehavior.Apply;
         member.AbortConnections();
         Assert.Equal(Enumerable.Range(1, 3000).Select(id => (long)id), (await Task.WhenAll(calls)).Order());
-        Assert.Equal(3000, harness.Cluster.GetIssuedCount("orders"));
+        Assert.Equal(3000, harness.Cluster.GetIssuedIdCount("orders"));
     }
 
     [Fact]
@@ -65,8 +65,8 @@ public sealed class IdAllocationTests
         await orders.CreateAsync(start: 5);
         Assert.Equal(2, harness.Cluster.OpenSessionCount);
         var received = new TaskCompletionSource();
-        harness.Members[0].BehaviorSelector = _ => RequestBehavior.Drop;
-        harness.Members[0].OnRequestReceived = _ => received.TrySetResult();
+        harness.Members[0].RequestBehaviorSelector = _ => RequestBehavior.Drop;
+        harness.Members[0].OnNextIdRequestReceived = _ => received.TrySetResult();
         var call = orders.NextAsync().AsTask();
         await received.Task;
         await harness.Client.DisposeAsync();

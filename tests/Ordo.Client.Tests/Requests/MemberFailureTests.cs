@@ -21,14 +21,14 @@ public sealed class MemberFailureTests
         var failures = 0;
         foreach (var member in harness.Members)
         {
-            member.BehaviorSelector = item =>
+            member.RequestBehaviorSelector = item =>
                 item.Number % 7 == 3 && Interlocked.Increment(ref failures) <= 10 ? behavior : RequestBehavior.Apply;
         }
 
         var orders = harness.Client.GetSequence("orders");
         var calls = Enumerable.Range(0, 300).Select(_ => orders.NextAsync().AsTask()).ToList();
         Assert.Equal(Enumerable.Range(1, 300).Select(id => (long)id), (await Task.WhenAll(calls)).Order());
-        Assert.Equal(300, harness.Cluster.GetIssuedCount("orders"));
+        Assert.Equal(300, harness.Cluster.GetIssuedIdCount("orders"));
     }
 
     [Fact]
@@ -59,12 +59,12 @@ public sealed class MemberFailureTests
     public async Task Sent_request_that_times_out_has_an_unknown_outcome()
     {
         await using var harness = await ClientHarness.StartAsync();
-        harness.Members[0].BehaviorSelector = _ => RequestBehavior.ApplyWithoutReply;
+        harness.Members[0].RequestBehaviorSelector = _ => RequestBehavior.ApplyWithoutReply;
         var call = harness.Client.GetSequence("orders").NextAsync().AsTask();
-        await Wait.UntilAsync(() => harness.Cluster.GetIssuedCount("orders") == 1);
+        await Wait.UntilAsync(() => harness.Cluster.GetIssuedIdCount("orders") == 1);
         harness.Clock.Advance(ClientHarness.LongTimeout);
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => call);
-        Assert.Equal(1, harness.Cluster.GetIssuedCount("orders"));
+        Assert.Equal(1, harness.Cluster.GetIssuedIdCount("orders"));
     }
 
     [Fact]
@@ -77,13 +77,13 @@ public sealed class MemberFailureTests
             random,
             clock
         );
-        member.BehaviorSelector = _ => RequestBehavior.ReplyUnavailable;
+        member.RequestBehaviorSelector = _ => RequestBehavior.ReplyUnavailable;
 
         // The client draws its backoff after a rejection, so no attempt is in flight when the deadline passes.
         random.OnNextDouble = () =>
             clock.Advance(Interlocked.Increment(ref rejections) == 2 ? ClientHarness.LongTimeout : TimeSpan.Zero);
         await Assert.ThrowsAsync<OrdoUnavailableException>(async () => await client.GetSequence("orders").NextAsync());
-        Assert.Equal(0, member.Cluster.GetIssuedCount("orders"));
+        Assert.Equal(0, member.Cluster.GetIssuedIdCount("orders"));
     }
 
     /// <summary>Such a member does not see the messages of an item: to it, it is a request for ids.</summary>
@@ -94,7 +94,7 @@ public sealed class MemberFailureTests
         var rejections = 0;
         foreach (var member in harness.Members)
         {
-            member.BehaviorSelector = item =>
+            member.RequestBehaviorSelector = item =>
                 IsPublishItem(item) ? RequestBehavior.ReplyUnavailable : RequestBehavior.Apply;
             member.ReplyOverride = item =>
                 IsPublishItem(item) && Interlocked.Increment(ref rejections) <= 3
@@ -116,7 +116,7 @@ public sealed class MemberFailureTests
                 .Client.GetTopic("news")
                 .PublishAsync("hello", cancellationToken: TestContext.Current.CancellationToken)
         );
-        Assert.Equal(0, harness.Cluster.GetIssuedCount("news"));
+        Assert.Equal(0, harness.Cluster.GetIssuedIdCount("news"));
 
         static bool IsPublishItem(NextItem item) => item.Count > 100_000;
     }
@@ -140,13 +140,13 @@ public sealed class MemberFailureTests
         Assert.Equal(1, await orders.NextAsync());
         foreach (var member in harness.Members)
         {
-            member.BehaviorSelector = _ => RequestBehavior.ApplyAndDisconnect;
-            member.OnRequestReceived = _ =>
+            member.RequestBehaviorSelector = _ => RequestBehavior.ApplyAndDisconnect;
+            member.OnNextIdRequestReceived = _ =>
             {
                 harness.Cluster.EndAllSessions();
                 foreach (var clusterMember in harness.Members)
                 {
-                    clusterMember.BehaviorSelector = _ => RequestBehavior.Apply;
+                    clusterMember.RequestBehaviorSelector = _ => RequestBehavior.Apply;
                 }
             };
         }
@@ -164,7 +164,7 @@ public sealed class MemberFailureTests
         var failures = 0;
         foreach (var member in harness.Members)
         {
-            member.CallErrorSelector = method =>
+            member.UnaryCallErrorSelector = method =>
                 method is "Create" or "SetKeyRetention" or "Remove" or "Get"
                 && Interlocked.Increment(ref failures) % 2 == 1
                     ? new RpcException(new Status(StatusCode.Unavailable, "Broken by the test."))
@@ -188,9 +188,9 @@ public sealed class MemberFailureTests
         var orders = harness.Client.GetSequence("orders");
         Assert.Equal(1, await orders.NextAsync());
         var member = harness.Members.Single(candidate => candidate.OpenStreamCount == 1);
-        member.CallErrorSelector = method =>
+        member.UnaryCallErrorSelector = method =>
             method == "Describe" ? null : FakeCluster.CreateRpcException(StatusCode.Unavailable, "unavailable");
-        member.BehaviorSelector = _ => RequestBehavior.ReplyUnavailable;
+        member.RequestBehaviorSelector = _ => RequestBehavior.ReplyUnavailable;
         Assert.Equal(1, (await orders.GetAsync())!.LastId);
         Assert.Equal(2, await orders.NextAsync());
         await orders.RemoveAsync();
@@ -202,7 +202,7 @@ public sealed class MemberFailureTests
         await using var harness = await ClientHarness.StartAsync(members: 2);
         var orders = harness.Client.GetSequence("orders");
         Assert.Equal(1, await orders.NextAsync());
-        harness.Members.Single(candidate => candidate.OpenStreamCount == 1).BehaviorSelector = _ =>
+        harness.Members.Single(candidate => candidate.OpenStreamCount == 1).RequestBehaviorSelector = _ =>
             RequestBehavior.ReplyUnavailable;
         Assert.Equal(2, await orders.NextAsync());
     }

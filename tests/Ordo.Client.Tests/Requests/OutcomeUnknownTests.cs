@@ -16,7 +16,7 @@ public sealed class OutcomeUnknownTests
         await using var harness = await ClientHarness.StartAsync();
         var member = harness.Members[0];
         var attempts = 0;
-        member.BehaviorSelector = _ =>
+        member.RequestBehaviorSelector = _ =>
             Interlocked.Increment(ref attempts) switch
             {
                 1 => RequestBehavior.ApplyAndDisconnect,
@@ -28,14 +28,14 @@ public sealed class OutcomeUnknownTests
                 ? FakeCluster.CreateErrorReply(item, StatusCode.ResourceExhausted, reason)
                 : null;
         var id = await harness.Client.GetSequence("orders").NextAsync();
-        Assert.Equal((1, 1), (id, harness.Cluster.GetIssuedCount("orders")));
+        Assert.Equal((1, 1), (id, harness.Cluster.GetIssuedIdCount("orders")));
     }
 
     [Fact]
     public async Task Quota_error_on_the_first_attempt_is_a_rejection()
     {
         await using var harness = await ClientHarness.StartAsync();
-        harness.Members[0].BehaviorSelector = _ => RequestBehavior.Drop;
+        harness.Members[0].RequestBehaviorSelector = _ => RequestBehavior.Drop;
         harness.Members[0].ReplyOverride = item =>
             FakeCluster.CreateErrorReply(item, StatusCode.ResourceExhausted, "key-quota-exceeded");
         var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
@@ -61,8 +61,8 @@ public sealed class OutcomeUnknownTests
         await using var harness = await ClientHarness.StartAsync();
         var member = harness.Members[0];
         var calls = 0;
-        member.OnCallReceived = method => calls += method == "Create" ? 1 : 0;
-        member.CallErrorSelector = method =>
+        member.OnUnaryCallReceived = method => calls += method == "Create" ? 1 : 0;
+        member.UnaryCallErrorSelector = method =>
             method == "Create"
                 ? FakeCluster.CreateRpcException(StatusCode.FailedPrecondition, "response-discarded")
                 : null;
@@ -73,7 +73,7 @@ public sealed class OutcomeUnknownTests
             Assert.Equal(attempts, calls);
         }
 
-        member.CallErrorSelector = _ => null;
+        member.UnaryCallErrorSelector = _ => null;
         await orders.CreateAsync();
         Assert.Equal(1, member.TotalConnectionCount);
     }
@@ -89,7 +89,7 @@ public sealed class OutcomeUnknownTests
         var member = harness.Members[0];
         var calls = 0;
         var items = 0;
-        member.CallErrorSelector = method =>
+        member.UnaryCallErrorSelector = method =>
             method is "Create" or "Get" && Interlocked.Increment(ref calls) % 2 == 1
                 ? new RpcException(new Status(code, "Said on the way."))
                 : null;
@@ -116,7 +116,7 @@ public sealed class OutcomeUnknownTests
     {
         await using var harness = await ClientHarness.StartAsync();
         var calls = 0;
-        harness.Members[0].CallErrorSelector = method =>
+        harness.Members[0].UnaryCallErrorSelector = method =>
             method != "Create" ? null
             : Interlocked.Increment(ref calls) == 1
                 ? new RpcException(new Status(StatusCode.Unavailable, "Broken by the test."))
@@ -130,7 +130,7 @@ public sealed class OutcomeUnknownTests
     {
         await using var harness = await ClientHarness.StartAsync();
         var calls = 0;
-        harness.Members[0].CallErrorSelector = method =>
+        harness.Members[0].UnaryCallErrorSelector = method =>
             method != "Create" ? null
             : Interlocked.Increment(ref calls) == 1
                 ? new RpcException(new Status(StatusCode.Unavailable, "Broken by the test."))
@@ -149,14 +149,14 @@ public sealed class OutcomeUnknownTests
         await using var member = await FakeMember.StartAsync(cluster);
         await using var client = ClientHarness.CreateClient(ClientHarness.CreateOptions(members: member));
         var received = new TaskCompletionSource();
-        member.OnCallReceived = method =>
+        member.OnUnaryCallReceived = method =>
         {
             if (method == "Create")
             {
                 received.TrySetResult();
             }
         };
-        member.BeforeCall = method => method == "Create" ? new TaskCompletionSource().Task : Task.CompletedTask;
+        member.BeforeUnaryCall = method => method == "Create" ? new TaskCompletionSource().Task : Task.CompletedTask;
         var call = client.GetSequence("orders").CreateAsync();
         await received.Task.WaitAsync(Wait.DefaultTimeout);
         await member.StopAsync();
@@ -169,8 +169,8 @@ public sealed class OutcomeUnknownTests
     {
         await using var harness = await ClientHarness.StartAsync(timeout: 3 * ClientHarness.ShortTimeout); // The first of them leave before it has passed, also on a busy machine.
         var creates = 0;
-        harness.Members[0].OnCallReceived = method => Interlocked.Add(ref creates, method == "Create" ? 1 : 0);
-        harness.Members[0].BeforeCall = method =>
+        harness.Members[0].OnUnaryCallReceived = method => Interlocked.Add(ref creates, method == "Create" ? 1 : 0);
+        harness.Members[0].BeforeUnaryCall = method =>
             method == "Create" ? new TaskCompletionSource().Task : Task.CompletedTask;
         var calls = Enumerable
             .Range(0, 12)

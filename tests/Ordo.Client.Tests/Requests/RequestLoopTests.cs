@@ -17,16 +17,16 @@ public sealed class RequestLoopTests
         var client = ClientHarness.CreateClient(ClientHarness.CreateOptions(members: member), random);
         var orders = client.GetSequence("orders");
         Assert.Equal(1, await orders.NextAsync());
-        member.BehaviorSelector = _ => RequestBehavior.ReplyUnavailable;
+        member.RequestBehaviorSelector = _ => RequestBehavior.ReplyUnavailable;
         random.OnNextDouble = () => throw new InvalidTimeZoneException("A fault of the test.");
         var call = orders.NextAsync().AsTask();
         var failure = await Assert.ThrowsAnyAsync<OrdoException>(() => call);
         Assert.IsType<InvalidTimeZoneException>(failure.InnerException);
         random.OnNextDouble = () => { };
-        member.BehaviorSelector = _ => RequestBehavior.Apply;
+        member.RequestBehaviorSelector = _ => RequestBehavior.Apply;
         Assert.Equal(2, await orders.NextAsync());
         await client.DisposeAsync();
-        Assert.Equal(2, member.Cluster.GetIssuedCount("orders"));
+        Assert.Equal(2, member.Cluster.GetIssuedIdCount("orders"));
     }
 
     [Fact]
@@ -35,7 +35,8 @@ public sealed class RequestLoopTests
         var random = new ThreadSafeRandom(1);
         await using var member = await FakeMember.StartAsync(new FakeCluster());
         await using var client = ClientHarness.CreateClient(ClientHarness.CreateOptions(members: member), random);
-        member.BehaviorSelector = item => item.Number == 2 ? RequestBehavior.ReplyUnavailable : RequestBehavior.Apply;
+        member.RequestBehaviorSelector = item =>
+            item.Number == 2 ? RequestBehavior.ReplyUnavailable : RequestBehavior.Apply;
         random.OnNextDouble = () => throw new InvalidTimeZoneException("A fault of the test.");
         var orders = client.GetSequence("orders");
         var calls = await SendInOneFrameAsync(member, () => [orders.NextAsync().AsTask(), orders.NextAsync().AsTask()]);
@@ -44,7 +45,7 @@ public sealed class RequestLoopTests
             (await Assert.ThrowsAsync<OrdoUnavailableException>(() => calls[1])).InnerException
         );
         random.OnNextDouble = () => { };
-        member.BehaviorSelector = _ => RequestBehavior.Apply;
+        member.RequestBehaviorSelector = _ => RequestBehavior.Apply;
         Assert.Equal([2, 3], (await Task.WhenAll(orders.NextAsync().AsTask(), orders.NextAsync().AsTask())).Order());
     }
 
@@ -59,7 +60,7 @@ public sealed class RequestLoopTests
             Interlocked.Increment(ref thrown)
         );
         using var cancellationSource = new CancellationTokenSource();
-        member.OnRequestReceived = item => // Done by then, and no answer has left.
+        member.OnNextIdRequestReceived = item => // Done by then, and no answer has left.
         {
             if (item.Count == AbandonedCount)
             {
@@ -97,9 +98,9 @@ public sealed class RequestLoopTests
             Interlocked.Increment(ref thrown)
         );
         var receivedCount = 0;
-        member.BehaviorSelector = _ =>
+        member.RequestBehaviorSelector = _ =>
             Volatile.Read(ref receivedCount) < RetriedCount ? RequestBehavior.Drop : RequestBehavior.Apply;
-        member.OnRequestReceived = _ =>
+        member.OnNextIdRequestReceived = _ =>
         {
             if (Interlocked.Increment(ref receivedCount) == RetriedCount)
             {
@@ -135,7 +136,7 @@ public sealed class RequestLoopTests
             now + (10 * clock.TimestampFrequency),
             CancellationToken.None
         ); // Nothing can send a name that is not there.
-        harness.Client.Streams.SubmitRequest(invalidRequest);
+        harness.Client.StreamPool.SubmitRequest(invalidRequest);
         await Assert.ThrowsAnyAsync<OrdoException>(() => call);
         Assert.Equal(2, await orders.NextAsync());
         Assert.True(harness.Members[0].TotalConnectionCount > 1);
@@ -150,7 +151,7 @@ public sealed class RequestLoopTests
         await using var member = await FakeMember.StartAsync(new FakeCluster());
         await using var client = ClientHarness.CreateClient(ClientHarness.CreateOptions(members: member), random);
         var rejections = 0;
-        member.BehaviorSelector = _ =>
+        member.RequestBehaviorSelector = _ =>
             Interlocked.Increment(ref rejections) <= 2 ? RequestBehavior.ReplyUnavailable : RequestBehavior.Apply;
         CallerContext.Value = "the first caller";
         var call = client.GetSequence("orders").NextAsync();
@@ -180,7 +181,7 @@ public sealed class RequestLoopTests
         var failures = 0;
         foreach (var member in harness.Members)
         {
-            member.OnCallReceived = method =>
+            member.OnUnaryCallReceived = method =>
             {
                 if (
                     method is "OpenSession" or "Get"
@@ -204,8 +205,8 @@ public sealed class RequestLoopTests
     {
         await using var harness = await ClientHarness.StartAsync();
         var received = new TaskCompletionSource();
-        harness.Members[0].OnRequestReceived = _ => received.TrySetResult();
-        harness.Members[0].BehaviorSelector = _ => RequestBehavior.ApplyWithoutReply;
+        harness.Members[0].OnNextIdRequestReceived = _ => received.TrySetResult();
+        harness.Members[0].RequestBehaviorSelector = _ => RequestBehavior.ApplyWithoutReply;
         var orders = harness.Client.GetSequence("orders");
 
         // NextAsync is bypassed because it returns an ordinary task while another test listens to the telemetry.
@@ -219,7 +220,7 @@ public sealed class RequestLoopTests
         await received.Task;
         Assert.Throws<InvalidOperationException>(() => early.GetAwaiter().GetResult());
         var other = orders.NextAsync().AsTask();
-        harness.Members[0].BehaviorSelector = _ => RequestBehavior.Apply;
+        harness.Members[0].RequestBehaviorSelector = _ => RequestBehavior.Apply;
         harness.Members[0].AbortConnections();
         Assert.Equal(1, await early);
         Assert.Equal(2, await other);
@@ -229,7 +230,7 @@ public sealed class RequestLoopTests
     private static async Task<Task<long>[]> SendInOneFrameAsync(FakeMember member, Func<Task<long>[]> startCalls)
     {
         var connectGate = new TaskCompletionSource();
-        member.BeforeCall = _ => connectGate.Task;
+        member.BeforeUnaryCall = _ => connectGate.Task;
         var calls = startCalls();
         connectGate.SetResult();
         await Wait.UntilAsync(() => member.RequestCountsPerFrame.Count > 0);

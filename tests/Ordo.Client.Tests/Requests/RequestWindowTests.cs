@@ -14,9 +14,9 @@ public sealed class RequestWindowTests
         var requests = AddRequests(4);
         Assert.Equal([1ul, 2, 3, 4], requests.Select(request => request.RequestNumber));
         Assert.True(_window.Remove(requests[1]));
-        Assert.Equal(1ul, _window.LowestPendingNumber);
+        Assert.Equal(1ul, _window.LowestPendingRequestNumber);
         Assert.True(_window.Remove(requests[0]));
-        Assert.Equal((3ul, 5ul, 2), (_window.LowestPendingNumber, _window.NextNumber, _window.Count));
+        Assert.Equal((3ul, 5ul, 2), (_window.LowestPendingRequestNumber, _window.NextRequestNumber, _window.Count));
         Assert.False(_window.Remove(requests[0]));
         Assert.Null(_window.Find(2));
         Assert.Same(requests[2], _window.Find(3));
@@ -36,7 +36,7 @@ public sealed class RequestWindowTests
         Assert.Throws<InvalidOperationException>(() => AddRequests(1));
         _window.Remove(first);
         Assert.True(_window.HasCapacity);
-        Assert.Equal(_window.NextNumber, _window.LowestPendingNumber);
+        Assert.Equal(_window.NextRequestNumber, _window.LowestPendingRequestNumber);
     }
 
     [Fact]
@@ -59,8 +59,11 @@ public sealed class RequestWindowTests
             }
 
             Assert.Equal(pending.Count, _window.Count);
-            Assert.Equal(pending.Count == 0 ? _window.NextNumber : pending.Keys.First(), _window.LowestPendingNumber);
-            Assert.True(_window.NextNumber - _window.LowestPendingNumber <= RequestWindow.Size);
+            Assert.Equal(
+                pending.Count == 0 ? _window.NextRequestNumber : pending.Keys.First(),
+                _window.LowestPendingRequestNumber
+            );
+            Assert.True(_window.NextRequestNumber - _window.LowestPendingRequestNumber <= RequestWindow.Size);
         }
     }
 

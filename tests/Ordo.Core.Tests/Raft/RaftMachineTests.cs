@@ -36,7 +36,7 @@ public sealed class RaftMachineTests
         machine.Receive(Member1, new Heartbeat(new Term(5), default, 1), StartTime);
 
         Assert.Equal(new Term(1), machine.Term);
-        Assert.Empty(machine.CollectEffects(diskIdle: true).Messages);
+        Assert.Empty(machine.CollectEffects(diskIdle: true).MessagesToSend);
     }
 
     [Fact]
@@ -159,13 +159,13 @@ public sealed class RaftMachineTests
         var machine = CreateFollower(1);
         machine.Receive(Member2, new Heartbeat(new Term(2), default, 4), StartTime);
         var batch = machine.CollectEffects(diskIdle: true).BatchToPersist!;
-        Assert.Empty(machine.CollectEffects(diskIdle: false).Messages);
+        Assert.Empty(machine.CollectEffects(diskIdle: false).MessagesToSend);
 
         machine.OnPersisted(batch.PersistId);
 
         Assert.Equal(
             [(Member2, new HeartbeatReply(new Term(2), 4, default, default))],
-            machine.CollectEffects(diskIdle: true).Messages
+            machine.CollectEffects(diskIdle: true).MessagesToSend
         );
     }
 

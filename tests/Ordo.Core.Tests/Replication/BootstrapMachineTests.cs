@@ -4,12 +4,12 @@ namespace Ordo.Replication.Tests;
 
 public sealed class BootstrapMachineTests
 {
-    private static readonly MemberId[] Members = [new(1), new(2), new(3)];
+    private static readonly MemberId[] MemberIds = [new(1), new(2), new(3)];
 
     [Fact]
     public void Empty_members_bootstrap_after_exchanging_handshakes()
     {
-        var machines = Members.Select(member => CreateEmptyMachine(member, bootstrap: true)).ToArray();
+        var machines = MemberIds.Select(member => CreateEmptyMachine(member, bootstrap: true)).ToArray();
         ExchangeHandshakes(machines[0], machines[1]);
         Assert.All(machines, machine => Assert.Equal(BootstrapState.Bootstrapping, machine.State));
         ExchangeHandshakes(machines[0], machines[2]);
@@ -21,14 +21,14 @@ public sealed class BootstrapMachineTests
             machine.OnStorageOpened(machine.CreateIdentityForStart(new IncarnationRecord(7, 1)))
         );
         Assert.Null(
-            machines[1].HandleHandshake(machines[2].CreateOutgoingHandshake(Members[1], default(IncarnationRecord)))
+            machines[1].HandleHandshake(machines[2].CreateOutgoingHandshake(MemberIds[1], default(IncarnationRecord)))
         );
     }
 
     [Fact]
     public void Empty_members_do_not_bootstrap_when_bootstrap_is_disabled()
     {
-        var machines = Members.Select(member => CreateEmptyMachine(member, bootstrap: false)).ToArray();
+        var machines = MemberIds.Select(member => CreateEmptyMachine(member, bootstrap: false)).ToArray();
         ExchangeHandshakes(machines[0], machines[1]);
         ExchangeHandshakes(machines[0], machines[2]);
         Assert.All(machines, machine => Assert.Equal(BootstrapState.NotBootstrapped, machine.State));
@@ -55,17 +55,17 @@ public sealed class BootstrapMachineTests
     [Fact]
     public void Member_that_restarts_during_bootstrap_still_joins()
     {
-        var machines = Members.Select(member => CreateEmptyMachine(member, bootstrap: true)).ToArray();
+        var machines = MemberIds.Select(member => CreateEmptyMachine(member, bootstrap: true)).ToArray();
         Assert.Equal(
             new HandshakeRejection("Member 1 is not part of a formed cluster yet.", IsTransient: true),
-            machines[0].HandleHandshake(machines[1].CreateOutgoingHandshake(Members[0]))
+            machines[0].HandleHandshake(machines[1].CreateOutgoingHandshake(MemberIds[0]))
         );
         Assert.Equal(
             new HandshakeRejection("Member 3 is not part of a formed cluster yet.", IsTransient: true),
-            machines[0].HandleHandshake(machines[2].CreateOutgoingHandshake(Members[0]))
+            machines[0].HandleHandshake(machines[2].CreateOutgoingHandshake(MemberIds[0]))
         );
-        var restarted = new BootstrapMachine(Members, machines[1].Identity, bootstrap: false, Guid.NewGuid());
-        Assert.True(restarted.HandleHandshake(machines[0].CreateOutgoingHandshake(Members[1]))!.IsTransient);
+        var restarted = new BootstrapMachine(MemberIds, machines[1].Identity, bootstrap: false, Guid.NewGuid());
+        Assert.True(restarted.HandleHandshake(machines[0].CreateOutgoingHandshake(MemberIds[1]))!.IsTransient);
         Assert.Equal(BootstrapState.Bootstrapped, restarted.State);
     }
 
@@ -74,7 +74,7 @@ public sealed class BootstrapMachineTests
     {
         var localCluster = CreateBootstrappedCluster();
         var otherCluster = CreateBootstrappedCluster();
-        var reason = localCluster[0].HandleHandshake(otherCluster[1].CreateOutgoingHandshake(Members[0]))!.Reason;
+        var reason = localCluster[0].HandleHandshake(otherCluster[1].CreateOutgoingHandshake(MemberIds[0]))!.Reason;
         Assert.Contains(localCluster[0].Identity.Configuration!.ClusterId.ToString(), reason, StringComparison.Ordinal);
         Assert.Contains(otherCluster[0].Identity.Configuration!.ClusterId.ToString(), reason, StringComparison.Ordinal);
     }
@@ -83,9 +83,10 @@ public sealed class BootstrapMachineTests
     public void Rejects_a_misaddressed_handshake_or_an_unknown_sender()
     {
         var machines = CreateBootstrappedCluster();
-        Assert.NotNull(machines[0].HandleHandshake(machines[1].CreateOutgoingHandshake(Members[2])));
+        Assert.NotNull(machines[0].HandleHandshake(machines[1].CreateOutgoingHandshake(MemberIds[2])));
         Assert.NotNull(
-            machines[0].HandleHandshake(new Handshake(new MemberId(9), Members[0], Guid.NewGuid(), Configuration: null))
+            machines[0]
+                .HandleHandshake(new Handshake(new MemberId(9), MemberIds[0], Guid.NewGuid(), Configuration: null))
         );
     }
 
@@ -94,7 +95,7 @@ public sealed class BootstrapMachineTests
     {
         var exception = Assert.Throws<MemberInvariantException>(() =>
             new BootstrapMachine(
-                [Members[0]],
+                [MemberIds[0]],
                 CreateBootstrappedCluster()[0].Identity,
                 bootstrap: false,
                 Guid.NewGuid()
@@ -104,7 +105,7 @@ public sealed class BootstrapMachineTests
         Assert.Equal(
             BootstrapState.Bootstrapped,
             new BootstrapMachine(
-                [.. Members, new MemberId(4)],
+                [.. MemberIds, new MemberId(4)],
                 CreateBootstrappedCluster()[0].Identity,
                 bootstrap: false,
                 Guid.NewGuid()
@@ -126,7 +127,7 @@ public sealed class BootstrapMachineTests
         );
         Assert.Contains(
             "ordo cluster add",
-            existing.HandleHandshake(newMember.CreateOutgoingHandshake(Members[0]))!.Reason,
+            existing.HandleHandshake(newMember.CreateOutgoingHandshake(MemberIds[0]))!.Reason,
             StringComparison.Ordinal
         );
         newMember.HandleHandshake(existing.CreateOutgoingHandshake(newMember.Identity.Member));
@@ -148,7 +149,7 @@ public sealed class BootstrapMachineTests
     public void Replacement_gets_the_next_generation_and_stale_members_learn_of_it()
     {
         var machines = CreateBootstrappedCluster();
-        var (configuration, replacement) = (machines[0].Identity.Configuration!, CreateEmptyIdentity(Members[1]));
+        var (configuration, replacement) = (machines[0].Identity.Configuration!, CreateEmptyIdentity(MemberIds[1]));
         var pendingConfiguration = configuration.WithMember(
             configuration[2]! with
             {
@@ -158,8 +159,8 @@ public sealed class BootstrapMachineTests
             }
         );
         machines[0].UpdateConfiguration(pendingConfiguration);
-        var joining = CreateEmptyMachine(Members[1], bootstrap: false);
-        Assert.True(machines[0].HandleHandshake(joining.CreateOutgoingHandshake(Members[0]))!.ShouldNotifyLeader);
+        var joining = CreateEmptyMachine(MemberIds[1], bootstrap: false);
+        Assert.True(machines[0].HandleHandshake(joining.CreateOutgoingHandshake(MemberIds[0]))!.ShouldNotifyLeader);
 
         machines[0]
             .UpdateConfiguration(
@@ -177,7 +178,7 @@ public sealed class BootstrapMachineTests
         );
         Assert.Contains(
             "not the one",
-            machines[2].HandleHandshake(machines[1].CreateOutgoingHandshake(Members[2]))!.Reason,
+            machines[2].HandleHandshake(machines[1].CreateOutgoingHandshake(MemberIds[2]))!.Reason,
             StringComparison.Ordinal
         );
     }
@@ -191,14 +192,14 @@ public sealed class BootstrapMachineTests
         );
         var corrupt = machines[1];
         Assert.True(corrupt.TryRequestReplacement());
-        Assert.True(corrupt.CreateOutgoingHandshake(Members[0]).IsCorrupt);
+        Assert.True(corrupt.CreateOutgoingHandshake(MemberIds[0]).IsCorrupt);
         Assert.True(
             machines[0]
-                .HandleHandshake(corrupt.CreateOutgoingHandshake(Members[0], default(IncarnationRecord)))!
+                .HandleHandshake(corrupt.CreateOutgoingHandshake(MemberIds[0], default(IncarnationRecord)))!
                 .ShouldNotifyLeader
         );
         Assert.NotNull(
-            corrupt.HandleHandshake(machines[0].CreateOutgoingHandshake(Members[1], default(IncarnationRecord)))
+            corrupt.HandleHandshake(machines[0].CreateOutgoingHandshake(MemberIds[1], default(IncarnationRecord)))
         );
         Assert.Equal(BootstrapState.Corrupt, corrupt.State);
 
@@ -211,7 +212,7 @@ public sealed class BootstrapMachineTests
                 IsVoter = false,
             }
         );
-        var late = new BootstrapMachine(Members, corrupt.Identity, bootstrap: false, Guid.NewGuid());
+        var late = new BootstrapMachine(MemberIds, corrupt.Identity, bootstrap: false, Guid.NewGuid());
         late.UpdateConfiguration(
             pendingConfiguration.WithMember(pendingConfiguration[2]! with { DirectoryId = Guid.NewGuid() })
         );
@@ -231,7 +232,7 @@ public sealed class BootstrapMachineTests
     )
     {
         var ids = Enumerable.Range(1, memberCount).Select(id => new MemberId(id)).ToList();
-        var last = BootstrapMachine.CreateClusterIdentities(Guid.NewGuid(), ids, Guid.NewGuid, voterCount)[^1];
+        var last = BootstrapMachine.CreateDirectoryIdentities(Guid.NewGuid(), ids, Guid.NewGuid, voterCount)[^1];
         var machine = new BootstrapMachine(ids, last, bootstrap: false, Guid.NewGuid());
         Assert.Equal(requestsReplacement, machine.TryRequestReplacement());
         Assert.Equal(requestsReplacement ? BootstrapState.Corrupt : BootstrapState.Bootstrapped, machine.State);
@@ -240,31 +241,33 @@ public sealed class BootstrapMachineTests
     [Fact]
     public void Members_accept_each_other_only_with_the_same_cluster_name()
     {
-        var machines = Members
+        var machines = MemberIds
             .Select(member =>
                 StartMachine(
-                    BootstrapMachine.CreateNamedClusterIdentity("one", Members, member),
+                    BootstrapMachine.CreateNamedClusterDirectoryIdentity("one", MemberIds, member),
                     new IncarnationRecord(Incarnation: 7, RecordNumber: 1)
                 )
             )
             .ToArray();
         Assert.Null(
-            machines[0].HandleHandshake(machines[1].CreateOutgoingHandshake(Members[0], default(IncarnationRecord)))
+            machines[0].HandleHandshake(machines[1].CreateOutgoingHandshake(MemberIds[0], default(IncarnationRecord)))
         );
         Assert.Null(
-            machines[2].HandleHandshake(machines[0].CreateOutgoingHandshake(Members[2], default(IncarnationRecord)))
+            machines[2].HandleHandshake(machines[0].CreateOutgoingHandshake(MemberIds[2], default(IncarnationRecord)))
         );
 
-        Assert.True(machines[2].Identity.Configuration!.HasClusterName);
-        Assert.False(CreateBootstrappedCluster()[0].Identity.Configuration!.HasClusterName);
+        Assert.True(machines[2].Identity.Configuration!.IsNamedCluster);
+        Assert.False(CreateBootstrappedCluster()[0].Identity.Configuration!.IsNamedCluster);
 
         var other = StartMachine(
-            BootstrapMachine.CreateNamedClusterIdentity("two", Members, Members[1]),
+            BootstrapMachine.CreateNamedClusterDirectoryIdentity("two", MemberIds, MemberIds[1]),
             new IncarnationRecord(Incarnation: 7, RecordNumber: 1)
         );
         Assert.Contains(
             "belongs to cluster",
-            machines[0].HandleHandshake(other.CreateOutgoingHandshake(Members[0], default(IncarnationRecord)))!.Reason,
+            machines[0]
+                .HandleHandshake(other.CreateOutgoingHandshake(MemberIds[0], default(IncarnationRecord)))!
+                .Reason,
             StringComparison.Ordinal
         );
     }
@@ -273,7 +276,7 @@ public sealed class BootstrapMachineTests
     public void Wiped_member_of_a_named_cluster_is_detected_by_missing_incarnations()
     {
         var wiped = StartMachine(
-            BootstrapMachine.CreateNamedClusterIdentity("one", Members, Members[0]),
+            BootstrapMachine.CreateNamedClusterDirectoryIdentity("one", MemberIds, MemberIds[0]),
             new IncarnationRecord(Incarnation: 9, RecordNumber: 1)
         );
         Assert.NotNull(ReceiveLastSeenIncarnation(wiped, new IncarnationRecord(7, 1)));
@@ -284,7 +287,12 @@ public sealed class BootstrapMachineTests
     public void Single_member_bootstraps_immediately() =>
         Assert.Equal(
             BootstrapState.Bootstrapped,
-            new BootstrapMachine([Members[0]], CreateEmptyIdentity(Members[0]), bootstrap: true, Guid.NewGuid()).State
+            new BootstrapMachine(
+                [MemberIds[0]],
+                CreateEmptyIdentity(MemberIds[0]),
+                bootstrap: true,
+                Guid.NewGuid()
+            ).State
         );
 
     [Fact]
@@ -329,11 +337,11 @@ public sealed class BootstrapMachineTests
             ReceiveLastSeenIncarnation(machines[0], new IncarnationRecord(8, 1))!.Reason,
             StringComparison.Ordinal
         );
-        var restarted = new BootstrapMachine(Members, machines[0].Identity, bootstrap: true, Guid.NewGuid());
+        var restarted = new BootstrapMachine(MemberIds, machines[0].Identity, bootstrap: true, Guid.NewGuid());
         Assert.Equal(BootstrapState.RolledBack, restarted.State);
         Assert.Contains(
             "older copy",
-            machines[1].HandleHandshake(restarted.CreateOutgoingHandshake(Members[1]))!.Reason,
+            machines[1].HandleHandshake(restarted.CreateOutgoingHandshake(MemberIds[1]))!.Reason,
             StringComparison.Ordinal
         );
     }
@@ -344,13 +352,13 @@ public sealed class BootstrapMachineTests
         var machines = CreateBootstrappedCluster();
         Assert.True(
             machines[0]
-                .HandleHandshake(machines[1].CreateOutgoingHandshake(Members[0], default(IncarnationRecord)))!
+                .HandleHandshake(machines[1].CreateOutgoingHandshake(MemberIds[0], default(IncarnationRecord)))!
                 .IsTransient
         );
         machines[0].OnStorageOpened(machines[0].CreateIdentityForStart(new IncarnationRecord(7, 1)));
-        Assert.True(machines[0].HandleHandshake(machines[1].CreateOutgoingHandshake(Members[0]))!.IsTransient);
+        Assert.True(machines[0].HandleHandshake(machines[1].CreateOutgoingHandshake(MemberIds[0]))!.IsTransient);
         Assert.Null(
-            machines[0].HandleHandshake(machines[1].CreateOutgoingHandshake(Members[0], default(IncarnationRecord)))
+            machines[0].HandleHandshake(machines[1].CreateOutgoingHandshake(MemberIds[0], default(IncarnationRecord)))
         );
     }
 
@@ -367,7 +375,7 @@ public sealed class BootstrapMachineTests
 
     private static BootstrapMachine StartMachine(DirectoryIdentity identity, IncarnationRecord incarnation)
     {
-        var machine = new BootstrapMachine(Members, identity, bootstrap: false, Guid.NewGuid());
+        var machine = new BootstrapMachine(MemberIds, identity, bootstrap: false, Guid.NewGuid());
         machine.OnStorageOpened(machine.CreateIdentityForStart(incarnation));
         return machine;
     }
@@ -378,8 +386,8 @@ public sealed class BootstrapMachineTests
     ) =>
         machine.HandleHandshake(
             new Handshake(
-                Members[1],
-                Members[0],
+                MemberIds[1],
+                MemberIds[0],
                 machine.Identity.Configuration![2]!.DirectoryId,
                 machine.Identity.Configuration,
                 lastSeen
@@ -389,12 +397,12 @@ public sealed class BootstrapMachineTests
     private static BootstrapMachine[] CreateBootstrappedCluster() =>
         [
             .. BootstrapMachine
-                .CreateClusterIdentities(Guid.NewGuid(), Members, Guid.NewGuid)
-                .Select(identity => new BootstrapMachine(Members, identity, bootstrap: false, Guid.NewGuid())),
+                .CreateDirectoryIdentities(Guid.NewGuid(), MemberIds, Guid.NewGuid)
+                .Select(identity => new BootstrapMachine(MemberIds, identity, bootstrap: false, Guid.NewGuid())),
         ];
 
     private static BootstrapMachine CreateEmptyMachine(MemberId member, bool bootstrap) =>
-        new(Members, CreateEmptyIdentity(member), bootstrap, Guid.NewGuid());
+        new(MemberIds, CreateEmptyIdentity(member), bootstrap, Guid.NewGuid());
 
     private static DirectoryIdentity CreateEmptyIdentity(MemberId member) =>
         new(member, Guid.NewGuid(), Configuration: null);

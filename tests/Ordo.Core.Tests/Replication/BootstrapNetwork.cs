@@ -14,7 +14,7 @@ internal sealed class BootstrapNetwork
     /// <summary>Runs one step of a connection attempt, and returns the next step or null after the last.</summary>
     public delegate DialStep? DialStep();
 
-    public long UnixMs { get; set; } = 1_800_000_000_000;
+    public long NowUnixMs { get; set; } = 1_800_000_000_000;
 
     /// <summary>The addresses on one side of a partition. Empty if there is none.</summary>
     public HashSet<int> IsolatedAddresses { get; } = [];
@@ -89,7 +89,7 @@ internal sealed class BootstrapNetwork
         }
 
         Assert.All(RunningHosts, host => Assert.Equal(configuration, host.BootstrapMachine.Identity.Configuration));
-        UnixMs += 60_000;
+        NowUnixMs += 60_000;
         return configuration;
     }
 
@@ -157,7 +157,7 @@ internal sealed class BootstrapNetwork
             {
                 if (ReceiveHandshake(dialer, response) is null && rejection is null)
                 {
-                    listener.Metadata = listener.Metadata.WithPeerIncarnation(
+                    listener.Metadata = listener.Metadata.WithPeerIncarnationRecord(
                         request.From,
                         dialer.BootstrapMachine.Identity.Incarnations[^1]
                     );
@@ -170,10 +170,10 @@ internal sealed class BootstrapNetwork
 
     public Handshake CreateHandshake(Host host, MemberId peer)
     {
-        UpdateStatus(host);
+        UpdateHandshakeContext(host);
         return host.BootstrapMachine.CreateOutgoingHandshake(
             peer,
-            host.IsLogOpen ? host.Metadata.GetPeerIncarnation(peer) : null
+            host.IsLogOpen ? host.Metadata.GetPeerIncarnationRecord(peer) : null
         ) with
         {
             IsAuthenticated = IsSecure,
@@ -182,7 +182,7 @@ internal sealed class BootstrapNetwork
 
     public HandshakeRejection? ReceiveHandshake(Host host, Handshake handshake)
     {
-        UpdateStatus(host);
+        UpdateHandshakeContext(host);
         var rejection = host.BootstrapMachine.HandleHandshake(handshake);
         if (handshake.IsRolledBack)
         {
@@ -215,19 +215,19 @@ internal sealed class BootstrapNetwork
     }
 
     private static bool IsHostRolledBack(Host host, Host peer) =>
-        peer.Metadata.GetPeerIncarnation(new MemberId(host.Address)) is { RecordNumber: > 0 } lastSeen
+        peer.Metadata.GetPeerIncarnationRecord(new MemberId(host.Address)) is { RecordNumber: > 0 } lastSeen
         && !host.BootstrapMachine.Identity.Incarnations.Contains(lastSeen);
 
     private bool CanReach(Host from, Host to) =>
         IsolatedAddresses.Contains(from.Address) == IsolatedAddresses.Contains(to.Address);
 
-    private void UpdateStatus(Host host)
+    private void UpdateHandshakeContext(Host host)
     {
         var hasLeader = IsHostInQuorum(host);
         host.HasLogEntries |= hasLeader;
         var metadata = host.IsLogOpen ? host.Metadata : null;
-        host.BootstrapMachine.LocalStatus = new LocalStatus(
-            UnixMs,
+        host.BootstrapMachine.HandshakeContext = new LocalHandshakeContext(
+            NowUnixMs,
             hasLeader,
             metadata,
             IsLogEmpty: !host.HasLogEntries
@@ -238,10 +238,10 @@ internal sealed class BootstrapNetwork
     {
         if (host.State == BootstrapState.Bootstrapped && !host.IsLogOpen)
         {
-            UnixMs++;
-            UpdateStatus(host);
+            NowUnixMs++;
+            UpdateHandshakeContext(host);
             var identity = host.BootstrapMachine.Identity;
-            var incarnation = IncarnationRecord.GetBaseIncarnation(identity.MemberIdWithGeneration) + (ulong)UnixMs;
+            var incarnation = IncarnationRecord.GetBaseIncarnation(identity.MemberIdWithGeneration) + (ulong)NowUnixMs;
             var record = new IncarnationRecord(incarnation, RecordNumber: (ulong)identity.Incarnations.Count + 1);
             host.BootstrapMachine.OnStorageOpened(host.BootstrapMachine.CreateIdentityForStart(record));
         }

@@ -343,7 +343,10 @@ public sealed class BootstrapTests
             );
         _network.RunHandshakeRounds();
         Assert.Equal(BootstrapState.Bootstrapped, _network.RestartHost(empty).State);
-        Assert.Equal(_network[2].BootstrapMachine.Identity.Origin, empty.BootstrapMachine.Identity.Origin);
+        Assert.Equal(
+            _network[2].BootstrapMachine.Identity.ClusterOrigin,
+            empty.BootstrapMachine.Identity.ClusterOrigin
+        );
     }
 
     [Fact]
@@ -406,7 +409,7 @@ public sealed class BootstrapTests
     {
         _network.GrowCluster(initialSize: 1, finalSize: 3);
         BootstrapInPartition([1]);
-        _network.UnixMs += (long)TimeSpan.FromHours(24).TotalMilliseconds;
+        _network.NowUnixMs += (long)TimeSpan.FromHours(24).TotalMilliseconds;
         _network.RunHandshakeRounds();
         Assert.All(_network.RunningHosts, host => Assert.Equal(BootstrapState.Bootstrapped, host.State));
     }
@@ -419,7 +422,7 @@ public sealed class BootstrapTests
     public void Restored_cluster_and_its_predecessor_do_not_stop_each_other(string clusterName, long clockLagMs)
     {
         var predecessor = _network.GrowCluster(initialSize: 3, finalSize: 3, clusterName);
-        StartRestoredMember(predecessor.ClusterId, _network.UnixMs - clockLagMs, clusterName);
+        StartRestoredMember(predecessor.ClusterId, _network.NowUnixMs - clockLagMs, clusterName);
         _network.RunHandshakeRounds();
         Assert.All(_network.RunningHosts, host => Assert.True(_network.IsHostInQuorum(host)));
     }
@@ -428,7 +431,7 @@ public sealed class BootstrapTests
     public void Restored_cluster_stops_a_cluster_bootstrapped_after_the_backup()
     {
         var predecessor = _network.GrowCluster(initialSize: 3, finalSize: 3, "orders");
-        var backupMs = _network.UnixMs;
+        var backupMs = _network.NowUnixMs;
         _network.StopHost(1);
         BootstrapInPartition([2, 3], configured: [1, 2, 3], "orders");
 
@@ -504,10 +507,16 @@ public sealed class BootstrapTests
         var first = new MemberId(1);
         var state = new OrdoState();
         var command = new ByteWriter();
-        CommandCodec.Encode(command, new Origin(first, 1, 1), backupMs, session: null, new NextIdsCommand("invoices"));
+        CommandCodec.Encode(
+            command,
+            new Origin(first, 1, 1),
+            backupMs,
+            sessionRequestId: null,
+            new NextIdsCommand("invoices")
+        );
         state.Apply(command.WrittenSpan);
 
-        var now = DateTimeOffset.FromUnixTimeMilliseconds(_network.UnixMs);
+        var now = DateTimeOffset.FromUnixTimeMilliseconds(_network.NowUnixMs);
         var configuration = ClusterRestore.InitializeState(state, first, [2, 3], isSecure: false, [], now);
         _network.StartHost(
             new BootstrapNetwork.Host(1, BootstrapNetwork.ToMemberIds([1, 2, 3]), clusterName, bootstrap: true),

@@ -68,7 +68,7 @@ public sealed class MemberAccessTests
         _cluster.StartMember(MemberIds[0]);
         _cluster.RunFor(100);
 
-        Assert.Equal("root", Assert.Single(_cluster[MemberIds[0]].State.Access.Users).Name);
+        Assert.Equal("root", Assert.Single(_cluster[MemberIds[0]].State.AccessControl.Users).Name);
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed class MemberAccessTests
     private Principal GrantAdmin(string name)
     {
         SubmitAndAssertOk(new SetAccessCommand(name, default, [new AccessRule(Permission.Admin, "")]));
-        return _cluster[_cluster.Leader].State.Access.Users.Single(user => user.Name == name).TokenPrincipal;
+        return _cluster[_cluster.Leader].State.AccessControl.Users.Single(user => user.Name == name).TokenPrincipal;
     }
 
     private void SubmitAndAssertOk(Command command)

@@ -25,7 +25,7 @@ public sealed class MemberTests
 
         Assert.Equal(
             Enumerable.Range(1, 30).Select(i => (long)i),
-            callbacks.Select(callback => callback.Result!.Value.FirstValue)
+            callbacks.Select(callback => callback.Result!.Value.FirstIdOrOffset)
         );
         Assert.All([1, 2, 3], id => Assert.InRange(cluster[new MemberId(id)].GetInfo().IssuedIdCount, 28, 30));
     }
@@ -41,7 +41,7 @@ public sealed class MemberTests
         cluster.RunUntil(() => callbacks.All(callback => callback.Result is not null));
         Assert.Equal(
             Enumerable.Range(1, 100).Select(i => (long)i),
-            callbacks.Select(callback => callback.Result!.Value.FirstValue)
+            callbacks.Select(callback => callback.Result!.Value.FirstIdOrOffset)
         );
     }
 
@@ -71,7 +71,7 @@ public sealed class MemberTests
         cluster.RunFor(1500);
         var last = cluster.SubmitCommand(cluster.Leader, NextIdCommand);
         cluster.RunUntil(() => last.Result is not null);
-        Assert.Equal(3, last.Result!.Value.FirstValue);
+        Assert.Equal(3, last.Result!.Value.FirstIdOrOffset);
     }
 
     [Fact]
@@ -88,10 +88,10 @@ public sealed class MemberTests
         cluster.EnqueueInput(new MemberId(2), new PeerDisconnectedInput(oldLeader));
         cluster.EnqueueInput(new MemberId(3), new PeerDisconnectedInput(oldLeader));
         cluster.RunUntil(() => callback.Result is not null);
-        Assert.Equal(1, callback.Result!.Value.FirstValue);
+        Assert.Equal(1, callback.Result!.Value.FirstIdOrOffset);
         var second = cluster.SubmitCommand(follower, NextIdCommand);
         cluster.RunUntil(() => second.Result is not null);
-        Assert.Equal(2, second.Result!.Value.FirstValue);
+        Assert.Equal(2, second.Result!.Value.FirstIdOrOffset);
     }
 
     [Fact]
@@ -108,7 +108,7 @@ public sealed class MemberTests
         Assert.True(cluster[victim].Incarnation > incarnation);
         var after = cluster.SubmitCommand(victim, NextIdCommand);
         cluster.RunUntil(() => after.Result is not null);
-        Assert.Equal(2, after.Result!.Value.FirstValue);
+        Assert.Equal(2, after.Result!.Value.FirstIdOrOffset);
     }
 
     [Fact]
@@ -118,16 +118,16 @@ public sealed class MemberTests
         var write = cluster.SubmitCommand(cluster.Leader, NextIdCommand);
         cluster.RunUntil(() => write.Result is not null);
         var read = cluster.SubmitRead(cluster.Follower, local: false);
-        cluster.RunUntil(() => read.ReadPosition is not null);
-        Assert.Equal(1UL, read.ReadPosition);
+        cluster.RunUntil(() => read.StatePositionAtRead is not null);
+        Assert.Equal(1UL, read.StatePositionAtRead);
 
         var isolatedLeader = cluster.Leader;
         cluster.IsolatedMembers.Add(isolatedLeader);
         var stale = cluster.SubmitRead(isolatedLeader, local: false, deadlineMs: 500);
         cluster.RunUntil(() => stale.Failure is not null);
-        Assert.Null(stale.ReadPosition);
+        Assert.Null(stale.StatePositionAtRead);
         var local = cluster.SubmitRead(isolatedLeader, local: true);
-        cluster.RunUntil(() => local.ReadPosition is not null);
+        cluster.RunUntil(() => local.StatePositionAtRead is not null);
     }
 
     [Fact]
@@ -151,7 +151,7 @@ public sealed class MemberTests
         Assert.Equal(cluster[cluster.Leader].State.Hash, cluster[laggingFollower].State.Hash);
         var retry = cluster.SubmitCommand(laggingFollower, new NextIdsCommand("orders", IdempotencyKey: "k1"));
         cluster.RunUntil(() => retry.Result is not null);
-        Assert.Equal(original.Result!.Value.FirstValue, retry.Result!.Value.FirstValue);
+        Assert.Equal(original.Result!.Value.FirstIdOrOffset, retry.Result!.Value.FirstIdOrOffset);
         Assert.True(retry.Result!.Value.IsReplayed);
     }
 
@@ -172,9 +172,9 @@ public sealed class MemberTests
         cluster.RunUntil(() => cluster.InterceptedMessages.Count > 1);
         cluster.EnqueueInput(follower, new PeerMessageInput(leader, lateReply));
         cluster.RunFor(50);
-        Assert.Null(read.ReadPosition);
+        Assert.Null(read.StatePositionAtRead);
         cluster.ShouldIntercept = _ => false;
-        cluster.RunUntil(() => read.ReadPosition is not null);
+        cluster.RunUntil(() => read.StatePositionAtRead is not null);
     }
 
     [Fact]
@@ -234,7 +234,7 @@ public sealed class MemberTests
         ReportFeatureLevel(cluster, publisher, FeatureLevel.MaxSupported, others[1]); // It was updated, and has greeted again.
         var published = cluster.SubmitCommand(publisher, PublishNewsCommand);
         cluster.RunUntil(() => published.Result is not null);
-        Assert.Equal(1, published.Result!.Value.FirstValue);
+        Assert.Equal(1, published.Result!.Value.FirstIdOrOffset);
 
         void AssertUnavailable(string reason)
         {
@@ -258,7 +258,7 @@ public sealed class MemberTests
         cluster.RunUntil(() => published.All(callback => callback.Result is not null));
         Assert.Equal(
             Enumerable.Range(1, 100).Select(i => (long)i),
-            published.Select(callback => callback.Result!.Value.FirstValue)
+            published.Select(callback => callback.Result!.Value.FirstIdOrOffset)
         );
         Assert.Equal(101UL, cluster[publisher].State.Position);
 
@@ -306,9 +306,9 @@ public sealed class MemberTests
 
         var retry = cluster.SubmitCommand(cluster.Follower, new NextIdsCommand("orders", IdempotencyKey: "order-1"));
         cluster.RunUntil(() => retry.Result is not null);
-        Assert.Equal((1, true), (retry.Result!.Value.FirstValue, retry.Result!.Value.IsReplayed));
+        Assert.Equal((1, true), (retry.Result!.Value.FirstIdOrOffset, retry.Result!.Value.IsReplayed));
         Assert.InRange(
-            cluster[cluster.Leader].State.TimeMs - ThreeMemberCluster.StartUnixMs,
+            cluster[cluster.Leader].State.ClusterTimeMs - ThreeMemberCluster.StartUnixMs,
             0,
             cluster.NowMicroseconds / 1000
         ); // Nor does the cluster's time stand still.
@@ -325,7 +325,7 @@ public sealed class MemberTests
         var cluster = StartClusterWithLeader();
         var original = cluster.SubmitCommand(cluster.Leader, new NextIdsCommand("orders", IdempotencyKey: "order-1"));
         cluster.RunUntil(() => original.Result is not null);
-        var before = cluster[cluster.Leader].State.TimeMs;
+        var before = cluster[cluster.Leader].State.ClusterTimeMs;
         cluster.RunFor(2000); // Everybody has noted how old the cluster is.
         RestartAllAfterDays(cluster, 0.5, 0.5, 400);
         Assert.InRange(TimeSpan.FromMilliseconds(GetClusterTimeMs(cluster) - before).TotalDays, 0.5, 0.501);
@@ -386,7 +386,7 @@ public sealed class MemberTests
     {
         var callback = cluster.SubmitCommand(cluster.Leader, NextIdCommand);
         cluster.RunUntil(() => callback.Result is not null);
-        return cluster[cluster.Leader].State.TimeMs;
+        return cluster[cluster.Leader].State.ClusterTimeMs;
     }
 
     private static ThreeMemberCluster StartClusterWithLeader(long snapshotIntervalBytes = 16 * 1024 * 1024)

@@ -33,7 +33,7 @@ public sealed class ReconfigurationTests
             StringComparison.Ordinal
         );
         SendHandshakeToLeader(remaining, FeatureLevel.MembershipChanges);
-        Assert.Null(RequestChange(new MembershipChange.RemoveMember(removed.Value)).Failure);
+        Assert.Null(RequestMembershipChange(new MembershipChange.RemoveMember(removed.Value)).Failure);
         Assert.Equal(2, _cluster[_cluster.Leader].Configuration.Members.Count);
     }
 
@@ -54,7 +54,7 @@ public sealed class ReconfigurationTests
             GetRejectionReason(new MembershipChange.ReplaceMember(Followers[1].Value)),
             StringComparison.Ordinal
         );
-        Assert.Null(RequestChange(new MembershipChange.ReplaceMember(unreachable.Value)).Failure);
+        Assert.Null(RequestMembershipChange(new MembershipChange.ReplaceMember(unreachable.Value)).Failure);
         Assert.True(_cluster[_cluster.Leader].Configuration[unreachable.Value]!.IsWaitingToJoin);
     }
 
@@ -143,12 +143,12 @@ public sealed class ReconfigurationTests
 
     private string GetRejectionReason(MembershipChange change)
     {
-        var failure = RequestChange(change).Failure!.Value;
+        var failure = RequestMembershipChange(change).Failure!.Value;
         Assert.Equal(FailureKind.Rejected, failure.Kind);
         return failure.Reason;
     }
 
-    private RecordingCallback RequestChange(MembershipChange change)
+    private RecordingCallback RequestMembershipChange(MembershipChange change)
     {
         var callback = new RecordingCallback();
         _cluster.EnqueueInput(_cluster.Leader, new MembershipChangeInput(callback, change, Principal.System));

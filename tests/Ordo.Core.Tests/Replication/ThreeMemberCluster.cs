@@ -13,13 +13,13 @@ internal sealed class RecordingCallback : ICommandCallback, IReadCallback
 
     public Failure? Failure { get; private set; }
 
-    public ulong? ReadPosition { get; private set; }
+    public ulong? StatePositionAtRead { get; private set; }
 
     public void OnCompleted(in CommandResult result) => Result = result;
 
     public void OnFailed(in Failure failure) => Failure = failure;
 
-    public void ReadState(OrdoState state) => ReadPosition = state.Position;
+    public void OnReadReady(OrdoState state) => StatePositionAtRead = state.Position;
 }
 
 /// <summary>
@@ -37,10 +37,10 @@ internal sealed class ThreeMemberCluster
     private readonly IReadOnlyDictionary<MemberId, MemoryDisk> _disks;
     private readonly Dictionary<
         MemberId,
-        (Member Member, MemberStorage Storage, SnapshotJobs Snapshots)
+        (Member Member, MemberStorage Storage, SnapshotJobFactory Snapshots)
     > _runningMembers = [];
     private readonly long _snapshotIntervalBytes;
-    private readonly Dictionary<MemberId, List<MemberInput>> _inputs = MemberIds.ToDictionary(
+    private readonly Dictionary<MemberId, List<MemberInput>> _pendingInputsByMember = MemberIds.ToDictionary(
         id => id,
         _ => new List<MemberInput>()
     );
@@ -116,7 +116,7 @@ internal sealed class ThreeMemberCluster
         var options = new MemberOptions
         {
             InitialConfiguration = Configuration,
-            Raft = new RaftOptions
+            RaftOptions = new RaftOptions
             {
                 Self = id,
                 Voters = MemberIds,
@@ -131,7 +131,7 @@ internal sealed class ThreeMemberCluster
         _runningMembers[id] = (
             new Member(options, storage.RecoveredState, (ulong)id.Value, GetStepTime(id)),
             storage,
-            new SnapshotJobs(storage, storage.ReleaseSegmentsUpTo, _inputs[id].Add)
+            new SnapshotJobFactory(storage, storage.ReleaseSegmentsUpTo, _pendingInputsByMember[id].Add)
         );
     }
 
@@ -147,25 +147,25 @@ internal sealed class ThreeMemberCluster
     public void KillMember(MemberId id)
     {
         _runningMembers.Remove(id);
-        _inputs[id].Clear();
+        _pendingInputsByMember[id].Clear();
         _disks[id].SimulatePowerLoss(new SeededRandom(1));
     }
 
     public RecordingCallback SubmitCommand(
         MemberId id,
         Command command,
-        SessionRequestId? session = null,
+        SessionRequestId? sessionRequestId = null,
         int deadlineMs = 5000,
         Principal? principal = null
     )
     {
         var callback = new RecordingCallback();
-        _inputs[id]
+        _pendingInputsByMember[id]
             .Add(
                 new SubmitInput(
                     callback,
                     command,
-                    session,
+                    sessionRequestId,
                     new Instant(NowMicroseconds) + TimeSpan.FromMilliseconds(deadlineMs),
                     principal ?? Principal.System
                 )
@@ -176,12 +176,12 @@ internal sealed class ThreeMemberCluster
     public RecordingCallback SubmitRead(MemberId id, bool local, int deadlineMs = 5000)
     {
         var callback = new RecordingCallback();
-        _inputs[id]
+        _pendingInputsByMember[id]
             .Add(new ReadInput(callback, local, new Instant(NowMicroseconds) + TimeSpan.FromMilliseconds(deadlineMs)));
         return callback;
     }
 
-    public void EnqueueInput(MemberId id, MemberInput input) => _inputs[id].Add(input);
+    public void EnqueueInput(MemberId id, MemberInput input) => _pendingInputsByMember[id].Add(input);
 
     public void RunUntil(Func<bool> condition, int timeoutMs = 20_000)
     {
@@ -214,8 +214,8 @@ internal sealed class ThreeMemberCluster
             return;
         }
 
-        var inputs = _inputs[id].ToArray();
-        _inputs[id].Clear();
+        var inputs = _pendingInputsByMember[id].ToArray();
+        _pendingInputsByMember[id].Clear();
         var effects = running.Member.Step(GetStepTime(id), inputs);
         running.Member.EndStep();
         SnapshotCount += effects.SnapshotToSave is null ? 0 : 1;
@@ -235,13 +235,13 @@ internal sealed class ThreeMemberCluster
             {
                 var writer = new ByteWriter();
                 MessageCodec.Write(writer, message);
-                _inputs[to].Add(new PeerMessageInput(id, MessageCodec.TryRead(writer.ToArray())!));
+                _pendingInputsByMember[to].Add(new PeerMessageInput(id, MessageCodec.TryRead(writer.ToArray())!));
             }
         }
 
         effects.CommandResults.ForEach(completion => completion.Callback.OnCompleted(completion.Result));
         effects.CommandFailures.ForEach(completion => completion.Callback.OnFailed(completion.Failure));
-        effects.ReadsToRun.ForEach(callback => callback.ReadState(running.Member.State));
+        effects.ReadsToRun.ForEach(callback => callback.OnReadReady(running.Member.State));
         effects.ReadFailures.ForEach(completion => completion.Callback.OnFailed(completion.Failure));
     }
 
@@ -251,8 +251,10 @@ internal sealed class ThreeMemberCluster
         {
             Assert.True(storage.TryWriteRecord(record));
             storage.Flush();
-            _inputs[id]
-                .Add(new PersistedInput(record.Batch.PersistId, storage.FlushedRecordNumber, storage.HasFreeSpace));
+            _pendingInputsByMember[id]
+                .Add(
+                    new PersistedInput(record.PersistBatch.PersistId, storage.FlushedRecordNumber, storage.HasFreeSpace)
+                );
         }
     }
 }

@@ -20,7 +20,7 @@ public sealed class AccessTests
         Assert.Equal(CommandStatus.Ok, SetAccess("shop", new AccessRule(Permission.Write, "shop.")).Status);
         Assert.Equal(CommandStatus.NoAdminRemaining, SetAccess("boss").Status);
         Assert.Equal(CommandStatus.NotFound, SetAccess("nobody").Status);
-        Assert.Equal(["boss", "shop"], _driver.State.Access.Users.Select(user => user.Name));
+        Assert.Equal(["boss", "shop"], _driver.State.AccessControl.Users.Select(user => user.Name));
     }
 
     [Fact]
@@ -30,7 +30,7 @@ public sealed class AccessTests
         Assert.True(
             _driver.Apply(new SetAccessCommand("admin", new byte[32], AdminRules, OnlyIfNoUsers: true)).AlreadyExisted
         );
-        Assert.Equal("boss", Assert.Single(_driver.State.Access.Users).Name);
+        Assert.Equal("boss", Assert.Single(_driver.State.AccessControl.Users).Name);
     }
 
     [Fact]
@@ -58,7 +58,7 @@ public sealed class AccessTests
         SetAccess("boss", new AccessRule(Permission.Read, "x"), AdminRules[0]);
         var restored = SnapshotHelpers.Load(_driver.State.ToSnapshotBytes());
         Assert.Equal(_driver.State.Hash, restored.Hash);
-        Assert.Equal(tokenHash, Assert.Single(restored.Access.Users).TokenHash.ToArray());
+        Assert.Equal(tokenHash, Assert.Single(restored.AccessControl.Users).TokenHash.ToArray());
     }
 
     private CommandResult SetAccess(string name, params AccessRule[] rules) =>

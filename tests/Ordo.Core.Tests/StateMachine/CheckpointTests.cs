@@ -4,7 +4,7 @@ namespace Ordo.StateMachine.Tests;
 
 public sealed class CheckpointTests
 {
-    private const int HeaderSlackBytes = 23; // The quota check assumes the longest header. This makes up the difference.
+    private const int MessageHeaderSlackBytes = 23; // The quota check assumes the longest header. This makes up the difference.
 
     private readonly TopicDriver _topicDriver = new();
 
@@ -60,10 +60,10 @@ public sealed class CheckpointTests
         _topicDriver.Publish("a", "b", "c");
         Assert.Equal(CommandStatus.MessageNotFound, _topicDriver.SaveCheckpoint(4));
         Assert.Equal(CommandStatus.Ok, _topicDriver.SaveCheckpoint(2));
-        var bytes = _topicDriver.Description.Bytes;
+        var bytes = _topicDriver.TopicDescription.SizeBytes;
         Assert.Equal(CommandStatus.Ok, _topicDriver.SaveCheckpoint(2)); // Sent again by somebody who did not see the answer.
         Assert.Equal(CommandStatus.CheckpointOutdated, _topicDriver.SaveCheckpoint(1));
-        Assert.Equal(bytes, _topicDriver.Description.Bytes);
+        Assert.Equal(bytes, _topicDriver.TopicDescription.SizeBytes);
         Assert.Equal(CommandStatus.Ok, _topicDriver.SaveCheckpoint(3));
     }
 
@@ -76,7 +76,7 @@ public sealed class CheckpointTests
         Assert.Equal(CommandStatus.Ok, _topicDriver.SaveCheckpoint(2));
         Assert.Equal(
             (TopicPageKind.OffsetOutOfRange, 3),
-            (_topicDriver.Read(1)!.Kind, _topicDriver.Read(1)!.NextCursor.NextOffset)
+            (_topicDriver.ReadPage(1)!.Kind, _topicDriver.ReadPage(1)!.NextCursor.NextOffset)
         );
     }
 
@@ -90,14 +90,17 @@ public sealed class CheckpointTests
         _topicDriver.Publish("d");
         Assert.Equal("2b 3c 4d", _topicDriver.FormatMessages());
         _topicDriver.SaveCheckpoint(3);
-        _topicDriver.Driver.TimeMs += 5000;
-        _topicDriver.Driver.NextIds();
+        _topicDriver.StateMachineDriver.ClusterTimeMs += 5000;
+        _topicDriver.StateMachineDriver.NextIds();
         Assert.Equal("2b 3c 4d", _topicDriver.FormatMessages());
 
         _topicDriver.SaveCheckpoint(4, "new");
         Assert.Equal("4d", _topicDriver.FormatMessages());
         Assert.Equal((4, "new"), GetLatestCheckpoint());
-        Assert.Equal((4, 4), (_topicDriver.Read(2)!.CheckpointOffset, _topicDriver.Read(2)!.NextCursor.NextOffset - 1));
+        Assert.Equal(
+            (4, 4),
+            (_topicDriver.ReadPage(2)!.CheckpointOffset, _topicDriver.ReadPage(2)!.NextCursor.NextOffset - 1)
+        );
     }
 
     [Fact]
@@ -113,7 +116,7 @@ public sealed class CheckpointTests
     public void Full_quota_rejects_writes_without_dropping_retained_messages()
     {
         _topicDriver.Publish("a", "b");
-        _topicDriver.QuotaBytes = _topicDriver.State.Topics.Bytes + 28;
+        _topicDriver.QuotaBytes = _topicDriver.State.Topics.TotalSizeBytes + 28;
         Assert.Equal(
             CommandStatus.MessageQuotaExceeded,
             _topicDriver.ApplyExpectingNoChange(new PublishCommand("t", [new MessageContent(default)]))
@@ -133,7 +136,7 @@ public sealed class CheckpointTests
             _topicDriver.ApplyExpectingNoChange(new PublishCommand("t", [new MessageContent(new byte[100])]))
         );
         Assert.Equal("1a 2b", _topicDriver.FormatMessages());
-        Assert.Equal((3, 3), (_topicDriver.Publish("c").LastValue, _topicDriver.Description.LastOffset));
+        Assert.Equal((3, 3), (_topicDriver.Publish("c").LastIdOrOffset, _topicDriver.TopicDescription.LastOffset));
         Assert.Equal("2b 3c", _topicDriver.FormatMessages());
     }
 
@@ -141,14 +144,14 @@ public sealed class CheckpointTests
     public void Checkpoint_is_accepted_at_full_quota_and_frees_space()
     {
         _topicDriver.Publish("a", "b", "c");
-        _topicDriver.QuotaBytes = _topicDriver.State.Topics.Bytes + 20;
+        _topicDriver.QuotaBytes = _topicDriver.State.Topics.TotalSizeBytes + 20;
         Assert.Equal(
             CommandStatus.MessageQuotaExceeded,
             _topicDriver.ApplyExpectingNoChange(new PublishCommand("t", [new MessageContent(default)]))
         );
         Assert.Equal(CommandStatus.Ok, _topicDriver.Apply(CreatePartCommand(7, 0, "all")).Status);
         Assert.Equal(CommandStatus.Ok, SealCheckpoint(7, partCount: 1, offset: 3));
-        Assert.Equal(4, _topicDriver.Publish("d").LastValue);
+        Assert.Equal(4, _topicDriver.Publish("d").LastIdOrOffset);
     }
 
     [Fact]
@@ -157,7 +160,7 @@ public sealed class CheckpointTests
         _topicDriver.PublishTo("s", key: null, "x");
         _topicDriver.Publish("a", "b", "c", "d");
         _topicDriver.SaveCheckpoint(3);
-        _topicDriver.QuotaBytes = _topicDriver.State.Topics.Bytes + HeaderSlackBytes;
+        _topicDriver.QuotaBytes = _topicDriver.State.Topics.TotalSizeBytes + MessageHeaderSlackBytes;
         _topicDriver.PublishTo("u", key: null, "y");
         Assert.Equal(
             ("2b 3c 4d", "1x", "1y"),
@@ -175,10 +178,10 @@ public sealed class CheckpointTests
         _topicDriver.SetRetention(new TopicRetention(MaxMessages: 4));
         _topicDriver.Publish("a", "b", "c", "d");
         _topicDriver.SaveCheckpoint(4);
-        var quota = _topicDriver.QuotaBytes = _topicDriver.State.Topics.Bytes + HeaderSlackBytes;
+        var quota = _topicDriver.QuotaBytes = _topicDriver.State.Topics.TotalSizeBytes + MessageHeaderSlackBytes;
         _topicDriver.Publish(new string('e', 10));
         Assert.Equal("3c 4d 5eeeeeeeeee", _topicDriver.FormatMessages());
-        Assert.InRange(_topicDriver.State.Topics.Bytes, 1, quota);
+        Assert.InRange(_topicDriver.State.Topics.TotalSizeBytes, 1, quota);
     }
 
     [Fact]
@@ -186,7 +189,7 @@ public sealed class CheckpointTests
     {
         _topicDriver.Publish("a");
         _topicDriver.Apply(CreatePartCommand(7, 0, "one"));
-        _topicDriver.QuotaBytes = _topicDriver.State.Topics.Bytes;
+        _topicDriver.QuotaBytes = _topicDriver.State.Topics.TotalSizeBytes;
         Assert.Equal(
             CommandStatus.MessageQuotaExceeded,
             _topicDriver.ApplyExpectingNoChange(CreatePartCommand(8, 0, new string('4', 40)))

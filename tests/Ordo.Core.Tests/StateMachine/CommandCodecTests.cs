@@ -7,14 +7,14 @@ public sealed class CommandCodecTests
 {
     [Fact]
     public void Every_command_round_trips() =>
-        Prop.ForAll(CommandGenerators.Envelopes.ToArbitrary(), envelope =>
+        Prop.ForAll(CommandGenerators.EnvelopeGenerator.ToArbitrary(), envelope =>
                 CommandCodec.TryRead(Encode(envelope), out var decoded) && AreEqual(decoded, envelope)
             )
             .CheckWithTestSeed();
 
     [Fact]
     public void Rejects_a_truncated_command_or_trailing_bytes() =>
-        Prop.ForAll(CommandGenerators.Envelopes.ToArbitrary(), envelope =>
+        Prop.ForAll(CommandGenerators.EnvelopeGenerator.ToArbitrary(), envelope =>
             {
                 var bytes = Encode(envelope);
                 var decodablePrefixes = Enumerable
@@ -122,7 +122,7 @@ public sealed class CommandCodecTests
 
     [Fact]
     public void Front_end_and_state_machine_authorize_the_same_name() =>
-        Prop.ForAll(CommandGenerators.Envelopes.ToArbitrary(), envelope =>
+        Prop.ForAll(CommandGenerators.EnvelopeGenerator.ToArbitrary(), envelope =>
                 EncodedCommand.TryRead(Encode(envelope), out var encoded)
                 && System.Text.Encoding.ASCII.GetString(encoded.TargetName)
                     == CommandPermissions.GetRequiredPermissionAndTarget(envelope.Command).Name
@@ -146,7 +146,7 @@ public sealed class CommandCodecTests
         AssertEncodeThrows(origin, 0, null, next with { Name = "no spaces" });
         AssertEncodeThrows(origin, 0, null, next with { Count = 0 });
         AssertEncodeThrows(origin, 0, null, next with { IdempotencyKey = "" });
-        AssertEncodeThrows(origin, 0, null, new CreateSequenceCommand("a", KeyRetentionMs: 0));
+        AssertEncodeThrows(origin, 0, null, new CreateSequenceCommand("a", IdempotencyKeyRetentionMs: 0));
         AssertEncodeThrows(origin, 0, null, new SetKeyRetentionCommand("a", 999));
         AssertEncodeThrows(origin, 0, null, new CloseSessionCommand(0));
         AssertEncodeThrows(origin, 0, null, new RaiseFeatureLevelCommand(1));
@@ -221,14 +221,21 @@ public sealed class CommandCodecTests
     public void Rejects_a_command_longer_than_the_limit() =>
         Assert.False(CommandCodec.TryRead(new byte[CommandCodec.MaxCommandBytes + 1], out _));
 
-    private static void AssertEncodeThrows(Origin origin, long timeMs, SessionRequestId? session, Command command) =>
-        Assert.Throws<ArgumentException>(() => CommandCodec.Encode(new ByteWriter(), origin, timeMs, session, command));
+    private static void AssertEncodeThrows(
+        Origin origin,
+        long timeMs,
+        SessionRequestId? sessionRequestId,
+        Command command
+    ) =>
+        Assert.Throws<ArgumentException>(() =>
+            CommandCodec.Encode(new ByteWriter(), origin, timeMs, sessionRequestId, command)
+        );
 
-    private static void AssertEncoding(string hex, Command command, SessionRequestId? session = null)
+    private static void AssertEncoding(string hex, Command command, SessionRequestId? sessionRequestId = null)
     {
-        var envelope = new CommandEnvelope(new Origin(new MemberId(1), 2, 3), 1000, session, command);
+        var envelope = new CommandEnvelope(new Origin(new MemberId(1), 2, 3), 1000, sessionRequestId, command);
         Assert.Equal(hex, Convert.ToHexString(Encode(envelope)));
-        AssertDecodes(hex, command, session);
+        AssertDecodes(hex, command, sessionRequestId);
     }
 
     private static void AssertTopicEncoding(string hex, Command command)
@@ -239,10 +246,10 @@ public sealed class CommandCodecTests
         Assert.True(CommandCodec.TryRead(bytes, out var decoded) && AreEqual(decoded, envelope));
     }
 
-    private static void AssertDecodes(string hex, Command command, SessionRequestId? session = null)
+    private static void AssertDecodes(string hex, Command command, SessionRequestId? sessionRequestId = null)
     {
         Assert.True(CommandCodec.TryRead(Convert.FromHexString(hex), out var decoded));
-        Assert.Equal(new CommandEnvelope(new Origin(new MemberId(1), 2, 3), 1000, session, command), decoded);
+        Assert.Equal(new CommandEnvelope(new Origin(new MemberId(1), 2, 3), 1000, sessionRequestId, command), decoded);
     }
 
     /// <summary>Compares the bytes, since some commands hold lists.</summary>
@@ -255,8 +262,8 @@ public sealed class CommandCodecTests
         CommandCodec.Encode(
             writer,
             envelope.Origin,
-            envelope.TimeMs,
-            envelope.Session,
+            envelope.ClusterTimeMs,
+            envelope.SessionRequestId,
             envelope.Command,
             envelope.WallClockMs,
             envelope.Principal

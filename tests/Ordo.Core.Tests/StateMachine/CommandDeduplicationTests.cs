@@ -37,7 +37,7 @@ public sealed class CommandDeduplicationTests
         Assert.Equal(ApplyOutcome.Applied, _driver.Apply(new Origin(Member1, 7, 1)));
         AssertDropped(ApplyOutcome.StaleIncarnation, new Origin(Member1, 1, 3));
         AssertDropped(ApplyOutcome.StaleIncarnation, new Origin(Member1, 6, 1));
-        Assert.Equal((7UL, 1UL), _driver.State.GetLastAppliedCommand(Member1));
+        Assert.Equal((7UL, 1UL), _driver.State.GetLastAppliedCommandId(Member1));
     }
 
     [Fact]
@@ -46,7 +46,7 @@ public sealed class CommandDeduplicationTests
         _driver.Apply(new Origin(Member1, 3, 1));
         Assert.Equal(ApplyOutcome.Applied, _driver.Apply(new Origin(Member2, 1, 1)));
         Assert.Equal(ApplyOutcome.Applied, _driver.Apply(new Origin(new MemberId(MemberId.MaxValue), 1, 1)));
-        Assert.Equal((0UL, 0UL), _driver.State.GetLastAppliedCommand(new MemberId(3)));
+        Assert.Equal((0UL, 0UL), _driver.State.GetLastAppliedCommandId(new MemberId(3)));
         Assert.Equal(3, _driver.GetSequence().LastId);
     }
 
@@ -63,7 +63,7 @@ public sealed class CommandDeduplicationTests
     private void AssertDropped(ApplyOutcome expected, Origin origin)
     {
         var (hash, position) = (_driver.State.Hash, _driver.State.Position);
-        _driver.TimeMs += 1000;
+        _driver.ClusterTimeMs += 1000;
         Assert.Equal(expected, _driver.Apply(origin));
         Assert.Equal((hash, position), (_driver.State.Hash, _driver.State.Position));
     }

@@ -10,7 +10,7 @@ internal static class CommandGenerators
     private const string NameCharacters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._:-";
 
     /// <summary>For FsCheck: a seed decides about the whole command.</summary>
-    public static Gen<CommandEnvelope> Envelopes { get; } =
+    public static Gen<CommandEnvelope> EnvelopeGenerator { get; } =
         Gen.Choose(0, int.MaxValue).Select(seed => NextEnvelope(new SeededRandom((ulong)seed)));
 
     public static CommandEnvelope NextEnvelope(SeededRandom random)
@@ -136,11 +136,11 @@ internal static class CommandGenerators
             ),
             14 when random.NextBool(0.3) => new ReleaseFenceCommand(random.NextBool(0.5) ? "" : NextName(random))
             {
-                AllowNew = true,
+                AllowNewNamesOrPeriods = true,
             },
             14 => new ReleaseFenceCommand(
                 random.NextBool(0.2) ? "" : NextName(random),
-                SkipCount: random.NextBool(0.5) ? 0 : NextOffset(random)
+                SkipIdCount: random.NextBool(0.5) ? 0 : NextOffset(random)
             ),
             15 => new ReleaseFenceCommand(NextName(random))
             {

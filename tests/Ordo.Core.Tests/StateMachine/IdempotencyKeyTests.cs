@@ -2,7 +2,11 @@ namespace Ordo.StateMachine.Tests;
 
 public sealed class IdempotencyKeyTests
 {
-    private static readonly StateLimits SmallLimits = new() { MaxIdempotencyKeys = 5, MaxKeysExpiredPerCommand = 2 };
+    private static readonly StateLimits SmallLimits = new()
+    {
+        MaxIdempotencyKeys = 5,
+        MaxIdempotencyKeysExpiredPerCommand = 2,
+    };
 
     private readonly StateMachineDriver _driver = new();
 
@@ -11,12 +15,12 @@ public sealed class IdempotencyKeyTests
     {
         var first = _driver.NextIds(count: 3, key: "k");
         _driver.NextIds();
-        _driver.TimeMs += StateMachineDriver.HourMs;
+        _driver.ClusterTimeMs += StateMachineDriver.HourMs;
 
         var retry = _driver.NextIds(count: 3, key: "k");
 
-        Assert.Equal((1, 3, false), (first.FirstValue, first.LastValue, first.IsReplayed));
-        Assert.Equal(first with { IsReplayedByKey = true }, retry);
+        Assert.Equal((1, 3, false), (first.FirstIdOrOffset, first.LastIdOrOffset, first.IsReplayed));
+        Assert.Equal(first with { IsReplayedByIdempotencyKey = true }, retry);
         Assert.Equal(4, _driver.GetSequence().LastId);
     }
 
@@ -28,8 +32,8 @@ public sealed class IdempotencyKeyTests
         var otherCreate = _driver.NextIds(count: 3, create: false, key: "k");
 
         Assert.Equal(
-            (CommandStatus.IdempotencyKeyReused, first.KeyExpiresAtMs),
-            (otherCount.Status, otherCount.KeyExpiresAtMs)
+            (CommandStatus.IdempotencyKeyReused, first.IdempotencyKeyExpiresAtMs),
+            (otherCount.Status, otherCount.IdempotencyKeyExpiresAtMs)
         );
         Assert.Equal(CommandStatus.IdempotencyKeyReused, otherCreate.Status);
         Assert.Equal(3, _driver.GetSequence().LastId);
@@ -41,7 +45,7 @@ public sealed class IdempotencyKeyTests
         _driver.NextIds("a", key: "k");
         Assert.Equal(
             (1, false),
-            (_driver.NextIds("b", key: "k").FirstValue, _driver.NextIds("c", key: "k").IsReplayed)
+            (_driver.NextIds("b", key: "k").FirstIdOrOffset, _driver.NextIds("c", key: "k").IsReplayed)
         );
         Assert.Equal(3, _driver.State.IdempotencyKeyCount);
     }
@@ -49,60 +53,69 @@ public sealed class IdempotencyKeyTests
     [Fact]
     public void Key_expires_after_exactly_7_days_of_log_time()
     {
-        var expiresAtMs = _driver.NextIds(key: "k").KeyExpiresAtMs;
-        Assert.Equal(_driver.TimeMs + (7 * StateMachineDriver.DayMs), expiresAtMs);
+        var expiresAtMs = _driver.NextIds(key: "k").IdempotencyKeyExpiresAtMs;
+        Assert.Equal(_driver.ClusterTimeMs + (7 * StateMachineDriver.DayMs), expiresAtMs);
 
-        _driver.TimeMs = expiresAtMs - 1;
+        _driver.ClusterTimeMs = expiresAtMs - 1;
         Assert.True(_driver.NextIds(key: "k").IsReplayed);
-        Assert.True(_driver.State.Sequences.TryGetIdempotencyKeyInfo("a", "k", _driver.State.TimeMs, out _));
+        Assert.True(_driver.State.Sequences.TryGetIdempotencyKeyInfo("a", "k", _driver.State.ClusterTimeMs, out _));
 
-        _driver.TimeMs = expiresAtMs;
-        Assert.Equal((2, false), (_driver.NextIds(key: "k").FirstValue, _driver.NextIds().IsReplayed));
+        _driver.ClusterTimeMs = expiresAtMs;
+        Assert.Equal((2, false), (_driver.NextIds(key: "k").FirstIdOrOffset, _driver.NextIds().IsReplayed));
     }
 
     [Fact]
     public void Sequence_can_set_its_own_key_retention()
     {
-        _driver.Apply(new CreateSequenceCommand("a", KeyRetentionMs: 1000));
+        _driver.Apply(new CreateSequenceCommand("a", IdempotencyKeyRetentionMs: 1000));
         _driver.NextIds(key: "k");
-        _driver.TimeMs += 999;
+        _driver.ClusterTimeMs += 999;
         Assert.True(_driver.NextIds(key: "k").IsReplayed);
-        _driver.TimeMs += 1;
+        _driver.ClusterTimeMs += 1;
         Assert.False(_driver.NextIds(key: "k").IsReplayed);
     }
 
     [Fact]
     public void Changed_retention_applies_only_to_new_keys()
     {
-        var earlierExpiryMs = _driver.NextIds(key: "before").KeyExpiresAtMs;
+        var earlierExpiryMs = _driver.NextIds(key: "before").IdempotencyKeyExpiresAtMs;
         var result = _driver.Apply(new SetKeyRetentionCommand("a", 30 * StateMachineDriver.DayMs));
-        var laterExpiryMs = _driver.NextIds(key: "after").KeyExpiresAtMs;
+        var laterExpiryMs = _driver.NextIds(key: "after").IdempotencyKeyExpiresAtMs;
 
         Assert.Equal(
             (CommandStatus.Ok, 1, 1, 1, 30 * StateMachineDriver.DayMs),
-            (result.Status, result.SequenceStart, result.SequenceStep, result.LastValue, result.KeyRetentionMs)
+            (
+                result.Status,
+                result.SequenceStart,
+                result.SequenceStep,
+                result.LastIdOrOffset,
+                result.IdempotencyKeyRetentionMs
+            )
         );
         Assert.Equal(
-            (_driver.TimeMs + (7 * StateMachineDriver.DayMs), _driver.TimeMs + (30 * StateMachineDriver.DayMs)),
+            (
+                _driver.ClusterTimeMs + (7 * StateMachineDriver.DayMs),
+                _driver.ClusterTimeMs + (30 * StateMachineDriver.DayMs)
+            ),
             (earlierExpiryMs, laterExpiryMs)
         );
-        Assert.Equal(30 * StateMachineDriver.DayMs, _driver.GetSequence().KeyRetentionMs);
+        Assert.Equal(30 * StateMachineDriver.DayMs, _driver.GetSequence().IdempotencyKeyRetentionMs);
         Assert.Equal(CommandStatus.NotFound, _driver.Apply(new SetKeyRetentionCommand("b", 1000)).Status);
     }
 
     [Fact]
     public void Keys_expire_in_creation_order_after_retention_is_shortened()
     {
-        var earlierExpiryMs = _driver.NextIds(key: "before").KeyExpiresAtMs;
+        var earlierExpiryMs = _driver.NextIds(key: "before").IdempotencyKeyExpiresAtMs;
         _driver.Apply(new SetKeyRetentionCommand("a", 1000));
-        _driver.TimeMs += 10;
-        Assert.Equal(earlierExpiryMs, _driver.NextIds(key: "after").KeyExpiresAtMs);
+        _driver.ClusterTimeMs += 10;
+        Assert.Equal(earlierExpiryMs, _driver.NextIds(key: "after").IdempotencyKeyExpiresAtMs);
         Assert.Equal(_driver.State.Hash, SnapshotHelpers.Load(_driver.State.ToSnapshotBytes()).Hash);
 
-        _driver.TimeMs = earlierExpiryMs - 1;
+        _driver.ClusterTimeMs = earlierExpiryMs - 1;
         Assert.True(_driver.NextIds(key: "after").IsReplayed);
-        _driver.TimeMs = earlierExpiryMs;
-        Assert.Equal(earlierExpiryMs + 1000, _driver.NextIds(key: "later").KeyExpiresAtMs);
+        _driver.ClusterTimeMs = earlierExpiryMs;
+        Assert.Equal(earlierExpiryMs + 1000, _driver.NextIds(key: "later").IdempotencyKeyExpiresAtMs);
         Assert.Equal(1, _driver.State.IdempotencyKeyCount);
     }
 
@@ -110,17 +123,23 @@ public sealed class IdempotencyKeyTests
     public void Result_of_a_key_can_be_read_until_it_expires()
     {
         _driver.Apply(new CreateSequenceCommand("a", Start: 10, Step: 5));
-        var expiresAtMs = _driver.NextIds(count: 3, key: "k").KeyExpiresAtMs;
+        var expiresAtMs = _driver.NextIds(count: 3, key: "k").IdempotencyKeyExpiresAtMs;
 
-        Assert.True(_driver.State.Sequences.TryGetIdempotencyKeyInfo("a", "k", _driver.State.TimeMs, out var info));
+        Assert.True(
+            _driver.State.Sequences.TryGetIdempotencyKeyInfo("a", "k", _driver.State.ClusterTimeMs, out var info)
+        );
         Assert.Equal(new IdempotencyKeyInfo(10, 20, 5, expiresAtMs), info);
-        Assert.False(_driver.State.Sequences.TryGetIdempotencyKeyInfo("a", "other", _driver.State.TimeMs, out _));
-        Assert.False(_driver.State.Sequences.TryGetIdempotencyKeyInfo("b", "k", _driver.State.TimeMs, out _));
-        Assert.False(_driver.State.Sequences.TryGetIdempotencyKeyInfo("a", "no key", _driver.State.TimeMs, out _));
+        Assert.False(
+            _driver.State.Sequences.TryGetIdempotencyKeyInfo("a", "other", _driver.State.ClusterTimeMs, out _)
+        );
+        Assert.False(_driver.State.Sequences.TryGetIdempotencyKeyInfo("b", "k", _driver.State.ClusterTimeMs, out _));
+        Assert.False(
+            _driver.State.Sequences.TryGetIdempotencyKeyInfo("a", "no key", _driver.State.ClusterTimeMs, out _)
+        );
 
-        _driver.TimeMs = expiresAtMs;
+        _driver.ClusterTimeMs = expiresAtMs;
         _driver.NextIds("b");
-        Assert.False(_driver.State.Sequences.TryGetIdempotencyKeyInfo("a", "k", _driver.State.TimeMs, out _));
+        Assert.False(_driver.State.Sequences.TryGetIdempotencyKeyInfo("a", "k", _driver.State.ClusterTimeMs, out _));
     }
 
     [Fact]
@@ -133,7 +152,7 @@ public sealed class IdempotencyKeyTests
         _driver.Apply(new CreateSequenceCommand("a"));
 
         Assert.Equal(1, _driver.State.IdempotencyKeyCount);
-        Assert.Equal((1, false), (_driver.NextIds(key: "k").FirstValue, _driver.NextIds("c").IsReplayed));
+        Assert.Equal((1, false), (_driver.NextIds(key: "k").FirstIdOrOffset, _driver.NextIds("c").IsReplayed));
     }
 
     [Fact]
@@ -145,7 +164,7 @@ public sealed class IdempotencyKeyTests
         Assert.Equal(0, _driver.State.IdempotencyKeyCount);
         Assert.Equal(
             (long.MaxValue, false),
-            (_driver.NextIds(key: "k").FirstValue, _driver.NextIds(key: "l").IsReplayed)
+            (_driver.NextIds(key: "k").FirstIdOrOffset, _driver.NextIds(key: "l").IsReplayed)
         );
     }
 
@@ -165,7 +184,7 @@ public sealed class IdempotencyKeyTests
     public void Full_table_accepts_new_keys_once_a_key_expires()
     {
         var driver = CreateDriverWithFullKeyTable();
-        driver.TimeMs += 7 * StateMachineDriver.DayMs;
+        driver.ClusterTimeMs += 7 * StateMachineDriver.DayMs;
         Assert.Equal(CommandStatus.Ok, driver.NextIds(key: "new").Status);
     }
 
@@ -173,11 +192,11 @@ public sealed class IdempotencyKeyTests
     public void Expired_keys_are_swept_incrementally_but_reusable_at_once()
     {
         var driver = CreateDriverWithFullKeyTable();
-        driver.TimeMs += 7 * StateMachineDriver.DayMs;
+        driver.ClusterTimeMs += 7 * StateMachineDriver.DayMs;
 
         Assert.False(driver.NextIds(key: "k4").IsReplayed);
         Assert.Equal(5 - 2 + 1, driver.State.IdempotencyKeyCount);
-        Assert.False(driver.State.Sequences.TryGetIdempotencyKeyInfo("a", "k3", driver.State.TimeMs, out _));
+        Assert.False(driver.State.Sequences.TryGetIdempotencyKeyInfo("a", "k3", driver.State.ClusterTimeMs, out _));
 
         driver.NextIds();
         driver.NextIds();

@@ -66,7 +66,7 @@ public sealed class MemoryCorruptionTests
     {
         var driver = CreatePopulatedDriver();
         FlipBit<IdempotencyRecord>(driver, 0, bit: 8 * 3);
-        driver.TimeMs += 40 * StateMachineDriver.DayMs;
+        driver.ClusterTimeMs += 40 * StateMachineDriver.DayMs;
         driver.NextIds("a");
         Assert.Equal(0, driver.State.IdempotencyKeyCount);
         Assert.Throws<StateCorruptException>(driver.State.CreateSnapshot().Verify);
@@ -131,7 +131,7 @@ public sealed class MemoryCorruptionTests
         driver.Apply(new CheckpointPartCommand("t", 7, 0, new byte[10]));
         driver.Apply(new SealCheckpointCommand("t", 7, 1, 1));
         driver.Apply(new CheckpointPartCommand("t", 8, 0, new byte[10]));
-        driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.Registers));
+        driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.NumberRegisters));
         driver.Apply(new CreateRegisterCommand("i", "{yyyy}-{id}", new PeriodRule(PeriodKind.Year)));
         driver.Apply(new IssueNumbersCommand("i", new DateOnly(2026, 12, 31), IdempotencyKey: "m"));
         driver.Apply(new VoidNumberCommand("i", "1", "no paper"));

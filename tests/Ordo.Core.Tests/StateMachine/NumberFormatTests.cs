@@ -7,31 +7,31 @@ namespace Ordo.StateMachine.Tests;
 /// </summary>
 public sealed class NumberFormatTests
 {
-    private static readonly PeriodRule NoPeriod = new(PeriodKind.None);
-    private static readonly PeriodRule Yearly = new(PeriodKind.Year);
-    private static readonly PeriodRule YearlyFromJuly = new(PeriodKind.Year, 701);
-    private static readonly PeriodRule YearlyFromApril = new(PeriodKind.Year, 401);
-    private static readonly PeriodRule Monthly = new(PeriodKind.Month);
-    private static readonly PeriodRule Daily = new(PeriodKind.Day);
+    private static readonly PeriodRule NoResetPeriod = new(PeriodKind.None);
+    private static readonly PeriodRule YearlyReset = new(PeriodKind.Year);
+    private static readonly PeriodRule YearlyResetInJuly = new(PeriodKind.Year, 701);
+    private static readonly PeriodRule YearlyResetInApril = new(PeriodKind.Year, 401);
+    private static readonly PeriodRule MonthlyReset = new(PeriodKind.Month);
+    private static readonly PeriodRule DailyReset = new(PeriodKind.Day);
 
-    public static TheoryData<string, PeriodRule, string, string> FormattedNumbers =>
+    public static TheoryData<string, PeriodRule, string, string> FormattingCases =>
         new()
         {
-            { "INV-{yyyy}-{id:00000}", Yearly, "2026-12-31", "INV-2026-00017" },
-            { "INV-{yyyy}-{id:00000}", YearlyFromJuly, "2026-12-31", "INV-2026-00017" },
-            { "INV-{yyyy}-{id:00000}", YearlyFromJuly, "2027-06-30", "INV-2026-00017" },
-            { "INV-{yyyy}-{id:00000}", YearlyFromJuly, "2027-07-01", "INV-2027-00017" },
-            { "INV/{yyyy}-{end:yy}/{id:0000}", YearlyFromApril, "2027-03-31", "INV/2026-27/0017" }, // As tax laws of India have it.
-            { "FY{end:yyyy}-{id}", YearlyFromJuly, "2026-07-01", "FY2027-17" },
-            { "{id}/{end:yy}", YearlyFromJuly, "2099-12-31", "17/00" },
-            { "{yy}{MM}{id:000}", Monthly, "2026-02-03", "2602017" },
-            { "{yyyy}/{MM}/{id:0000}", Yearly, "2026-02-03", "2026/02/0017" },
-            { "{dd}.{MM}.{yyyy} Nr. {id}", Daily, "2026-02-03", "03.02.2026 Nr. 17" },
-            { "№ {id:000}", NoPeriod, "2026-02-03", "№ 017" },
+            { "INV-{yyyy}-{id:00000}", YearlyReset, "2026-12-31", "INV-2026-00017" },
+            { "INV-{yyyy}-{id:00000}", YearlyResetInJuly, "2026-12-31", "INV-2026-00017" },
+            { "INV-{yyyy}-{id:00000}", YearlyResetInJuly, "2027-06-30", "INV-2026-00017" },
+            { "INV-{yyyy}-{id:00000}", YearlyResetInJuly, "2027-07-01", "INV-2027-00017" },
+            { "INV/{yyyy}-{end:yy}/{id:0000}", YearlyResetInApril, "2027-03-31", "INV/2026-27/0017" }, // As tax laws of India have it.
+            { "FY{end:yyyy}-{id}", YearlyResetInJuly, "2026-07-01", "FY2027-17" },
+            { "{id}/{end:yy}", YearlyResetInJuly, "2099-12-31", "17/00" },
+            { "{yy}{MM}{id:000}", MonthlyReset, "2026-02-03", "2602017" },
+            { "{yyyy}/{MM}/{id:0000}", YearlyReset, "2026-02-03", "2026/02/0017" },
+            { "{dd}.{MM}.{yyyy} Nr. {id}", DailyReset, "2026-02-03", "03.02.2026 Nr. 17" },
+            { "№ {id:000}", NoResetPeriod, "2026-02-03", "№ 017" },
         };
 
     [Theory]
-    [MemberData(nameof(FormattedNumbers))]
+    [MemberData(nameof(FormattingCases))]
     public void Number_round_trips_through_its_format(string format, PeriodRule rule, string date, string text)
     {
         var day = DateOnly.Parse(date, System.Globalization.CultureInfo.InvariantCulture);
@@ -80,8 +80,14 @@ public sealed class NumberFormatTests
     [InlineData("A{yyyy}-{id}", "A{id}-{yyyy}", true)]
     public void Detects_formats_that_can_collide(string first, string second, bool canCollide)
     {
-        Assert.Equal(canCollide, NumberFormat.Parse(first, Yearly).CanCollideWith(NumberFormat.Parse(second, Yearly)));
-        Assert.Equal(canCollide, NumberFormat.Parse(second, Yearly).CanCollideWith(NumberFormat.Parse(first, Yearly)));
+        Assert.Equal(
+            canCollide,
+            NumberFormat.Parse(first, YearlyReset).CanCollideWith(NumberFormat.Parse(second, YearlyReset))
+        );
+        Assert.Equal(
+            canCollide,
+            NumberFormat.Parse(second, YearlyReset).CanCollideWith(NumberFormat.Parse(first, YearlyReset))
+        );
     }
 
     /// <summary>
@@ -93,7 +99,7 @@ public sealed class NumberFormatTests
         var seed = (ulong)TestSeed.Get();
         var random = new SeededRandom(seed);
         string[] tokens = ["{yyyy}", "{yy}", "{MM}", "{dd}", "{end:yy}", "{end:yyyy}", "-", "2", "20", "A", "/"];
-        PeriodRule[] rules = [Yearly, YearlyFromJuly, Monthly, Daily];
+        PeriodRule[] rules = [YearlyReset, YearlyResetInJuly, MonthlyReset, DailyReset];
         var attempts = 0;
         while (attempts < TestRun.ChooseRoundCountByTier(defaultTier: 60, higherTiers: 300))
         {

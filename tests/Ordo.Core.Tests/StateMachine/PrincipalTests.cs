@@ -69,7 +69,7 @@ public sealed class PrincipalTests
     public void An_evicted_revocation_still_applies_to_its_name()
     {
         var revocations = new UserRevocationTable(new ContentHash());
-        for (var number = 1; number <= UserRevocationTable.MaxNames + 1; number++)
+        for (var number = 1; number <= UserRevocationTable.MaxUserNames + 1; number++)
         {
             revocations.Add($"user{number}", timeMs: number);
         }
@@ -111,7 +111,7 @@ public sealed class PrincipalTests
         _driver.Apply(keyedCommand);
         _driver.RevokeUser("shop");
 
-        Assert.False(_driver.State.TryFindStoredResult(session: null, keyedCommand, shop, out _));
+        Assert.False(_driver.State.TryFindStoredResult(sessionRequestId: null, keyedCommand, shop, out _));
     }
 
     [Fact]

@@ -22,12 +22,12 @@ public sealed class QuotaTests
         _driver.Apply(CreatePublishCommand("events", bytes: 1));
     }
 
-    public static TheoryData<string> FloodScenarioNames => [.. FloodCommands.Keys];
+    public static TheoryData<string> FloodScenarioNames => [.. FloodScenarios.Keys];
 
     /// <summary>
     /// Ways in which a writer can use up a resource. Each function returns the command with a given number.
     /// </summary>
-    private static Dictionary<string, (QuotaResource Resource, Func<int, Command> Command)> FloodCommands { get; } =
+    private static Dictionary<string, (QuotaResource Resource, Func<int, Command> Command)> FloodScenarios { get; } =
         new()
         {
             ["sequences"] = (QuotaResource.Sequences, n => new NextIdsCommand($"s{n}")),
@@ -55,7 +55,7 @@ public sealed class QuotaTests
     [MemberData(nameof(FloodScenarioNames))]
     public void A_user_who_exhausts_a_quota_does_not_block_another_user(string flood)
     {
-        var (resource, command) = FloodCommands[flood];
+        var (resource, command) = FloodScenarios[flood];
         var greedy = _driver.GrantPermission("greedy", Permission.Write);
         var modest = _driver.GrantPermission("modest", Permission.Write);
 
@@ -76,7 +76,7 @@ public sealed class QuotaTests
     {
         var (heapBefore, estimateBefore) = (MeasureHeapBytes(_driver.State), _driver.State.Quotas.TotalUsedBytes);
 
-        Assert.False(FloodUntilRejected(Principal.System, FloodCommands[flood].Command).Rejection.IsUserQuotaExceeded);
+        Assert.False(FloodUntilRejected(Principal.System, FloodScenarios[flood].Command).Rejection.IsUserQuotaExceeded);
 
         // A state that was loaded from a snapshot has no temporary buffers, but shares no strings.
         var heap = MeasureHeapBytes(SnapshotHelpers.Load(_driver.State.ToSnapshotBytes())) - heapBefore;
@@ -158,11 +158,11 @@ public sealed class QuotaTests
     {
         _driver.NextIds("ids", key: "first");
         var before = MeasureHeapBytes(_driver.State);
-        FloodUntilRejected(Principal.System, FloodCommands["keys"].Command);
-        FloodUntilRejected(Principal.System, FloodCommands["messages"].Command);
+        FloodUntilRejected(Principal.System, FloodScenarios["keys"].Command);
+        FloodUntilRejected(Principal.System, FloodScenarios["messages"].Command);
 
         _driver.Apply(new SetTopicCommand("events", new TopicRetention(MaxMessages: 1), IsUpdate: true));
-        _driver.TimeMs += 8 * StateMachineDriver.DayMs;
+        _driver.ClusterTimeMs += 8 * StateMachineDriver.DayMs;
         while (_driver.State.IdempotencyKeyCount > 0)
         {
             _driver.NextIds("ids");
@@ -190,7 +190,7 @@ public sealed class QuotaTests
 
         Assert.Equal(CommandStatus.KeyQuotaExceeded, restarted.NextIds("ids", key: "second").Status);
         Assert.True(restarted.NextIds("ids", key: "first").IsReplayed);
-        Assert.Equal(2, restarted.NextIds("ids").FirstValue);
+        Assert.Equal(2, restarted.NextIds("ids").FirstIdOrOffset);
     }
 
     [Fact]
@@ -205,7 +205,7 @@ public sealed class QuotaTests
         ];
         for (var step = 1; step <= 3000; step++)
         {
-            _driver.TimeMs += random.NextBool(0.01) ? 4 * StateMachineDriver.DayMs : 1;
+            _driver.ClusterTimeMs += random.NextBool(0.01) ? 4 * StateMachineDriver.DayMs : 1;
             _driver.ApplyAs(users[random.Next(2)].TokenPrincipal, CreateRandomCommand(random));
             if (step % 100 == 0)
             {

@@ -9,7 +9,7 @@ namespace Ordo.StateMachine.Tests;
 internal sealed class RandomWorkload(ulong seed, bool topicsOnly = false)
 {
     private readonly SeededRandom _random = new(seed);
-    private readonly Dictionary<MemberId, (ulong Incarnation, ulong Number)> _lastSentByMember = [];
+    private readonly Dictionary<MemberId, (ulong Incarnation, ulong Number)> _lastCommandIdByMember = [];
     private readonly List<ulong> _sessionIds = [1];
     private readonly List<CommandEnvelope> _commandHistory = [];
     private readonly ByteWriter _writer = new();
@@ -26,7 +26,7 @@ internal sealed class RandomWorkload(ulong seed, bool topicsOnly = false)
             MaxStoredResponses = 12,
             MaxTopics = 3,
             MaxMessagesExpiredPerCommand = 2,
-            MaxKeysExpiredPerCommand = 2,
+            MaxIdempotencyKeysExpiredPerCommand = 2,
             MaxSessionsExpiredPerCommand = 1,
         };
 
@@ -46,7 +46,7 @@ internal sealed class RandomWorkload(ulong seed, bool topicsOnly = false)
                 ? _commandHistory[^(1 + _random.Next(Math.Min(_commandHistory.Count, 40)))]
                 : null;
         var command = retry?.Command ?? NextCommand();
-        var session = retry is not null ? retry.Session : NextSessionRequestId();
+        var session = retry is not null ? retry.SessionRequestId : NextSessionRequestId();
         var envelope = new CommandEnvelope(
             NextOrigin(),
             _timeMs,
@@ -66,8 +66,8 @@ internal sealed class RandomWorkload(ulong seed, bool topicsOnly = false)
         CommandCodec.Encode(
             _writer,
             envelope.Origin,
-            envelope.TimeMs,
-            envelope.Session,
+            envelope.ClusterTimeMs,
+            envelope.SessionRequestId,
             envelope.Command,
             envelope.WallClockMs
         );
@@ -99,7 +99,7 @@ internal sealed class RandomWorkload(ulong seed, bool topicsOnly = false)
     private Origin NextOrigin()
     {
         var member = new MemberId(1 + _random.Next(3));
-        var (incarnation, number) = _lastSentByMember.GetValueOrDefault(member, (1UL, 0UL));
+        var (incarnation, number) = _lastCommandIdByMember.GetValueOrDefault(member, (1UL, 0UL));
         switch (_random.Next(40))
         {
             case 0:
@@ -118,7 +118,7 @@ internal sealed class RandomWorkload(ulong seed, bool topicsOnly = false)
                 break;
         }
 
-        _lastSentByMember[member] = (incarnation, number + 1);
+        _lastCommandIdByMember[member] = (incarnation, number + 1);
         return new Origin(member, incarnation, number + 1);
     }
 

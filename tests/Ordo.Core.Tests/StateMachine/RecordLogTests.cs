@@ -25,7 +25,7 @@ public sealed class RecordLogTests
                 }
 
                 Assert.True(
-                    (log.Count, log.Bytes) == (expected.Count, expected.Sum(bytes => (long)bytes.Length)),
+                    (log.Count, log.SizeBytes) == (expected.Count, expected.Sum(bytes => (long)bytes.Length)),
                     $"seed {seed}, step {step}"
                 );
                 if (expected.Count > 0)
@@ -50,7 +50,7 @@ public sealed class RecordLogTests
             topics.Publish("message " + i);
         }
 
-        var page = topics.Read(topics.Description.FirstOffset)!;
+        var page = topics.ReadPage(topics.TopicDescription.FirstOffset)!;
         var payloads = page.Messages.Select(message => message.Data.ToArray()).ToList();
         var snapshot = topics.State.CreateSnapshot();
         var expected = snapshot.ToBytes();

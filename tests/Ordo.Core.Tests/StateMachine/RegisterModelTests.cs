@@ -19,9 +19,9 @@ public sealed class RegisterModelTests
 
     private sealed class IssuedNumber(string text, int year, DateOnly date, string? key)
     {
-        public string Text { get; } = text;
+        public string FormattedNumber { get; } = text;
         public int Year { get; } = year;
-        public DateOnly Date { get; } = date;
+        public DateOnly DocumentDate { get; } = date;
         public string? IdempotencyKey { get; } = key;
         public string? VoidReason { get; set; }
         public string? ArchiveMarker { get; set; }
@@ -37,7 +37,7 @@ public sealed class RegisterModelTests
 
         public void Run()
         {
-            _driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.Registers));
+            _driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.NumberRegisters));
             _driver.Apply(
                 new CreateRegisterCommand(
                     RegisterName,
@@ -72,15 +72,22 @@ public sealed class RegisterModelTests
             var unarchived = _issuedNumbers
                 .Where(number => number.ArchiveMarker is null)
                 .OrderBy(number => number.Year)
-                .ThenBy(number => number.Text, StringComparer.Ordinal)
+                .ThenBy(number => number.FormattedNumber, StringComparer.Ordinal)
                 .ToList();
             Assert.Equal(
                 unarchived.Select(number =>
-                    (number.Text, (DateOnly?)number.Date, number.IdempotencyKey ?? "", number.VoidReason)
+                    (
+                        number.FormattedNumber,
+                        (DateOnly?)number.DocumentDate,
+                        number.IdempotencyKey ?? "",
+                        number.VoidReason
+                    )
                 ),
                 RegisterTests
                     .ReadAllNumbers(_driver.State, RegisterName)
-                    .Select(number => (number.FormattedNumber, number.Date, number.IdempotencyKey, number.VoidReason))
+                    .Select(number =>
+                        (number.FormattedNumber, number.DocumentDate, number.IdempotencyKey, number.VoidReason)
+                    )
             );
             Assert.Equal(unarchived.Count, _driver.State.Registers.RetainedNumberCount);
         }
@@ -103,7 +110,7 @@ public sealed class RegisterModelTests
                 Assert.Equal(expected, result.Status);
                 Assert.True(
                     expected == CommandStatus.IdempotencyKeyReused
-                        || FormatNumbers(result).SequenceEqual(issuedForKey.Select(number => number.Text))
+                        || FormatNumbers(result).SequenceEqual(issuedForKey.Select(number => number.FormattedNumber))
                 );
                 return;
             }
@@ -121,7 +128,7 @@ public sealed class RegisterModelTests
                 Enumerable.Range(issuedInYear.Count + 1, count).Select(id => $"INV-{year}-{id:000}"),
                 FormatNumbers(result)
             );
-            Assert.Equal((CommandStatus.Ok, effectiveDate), (result.Status, result.NumberTemplate!.Date));
+            Assert.Equal((CommandStatus.Ok, effectiveDate), (result.Status, result.NumberTemplate!.DocumentDate));
             _lastDateByYear[year] =
                 _lastDateByYear.GetValueOrDefault(year) > effectiveDate ? _lastDateByYear[year] : effectiveDate;
             _issuedNumbers.AddRange(
@@ -137,7 +144,7 @@ public sealed class RegisterModelTests
             }
 
             var number = _issuedNumbers[random.Next(_issuedNumbers.Count)];
-            var result = _driver.Apply(new VoidNumberCommand(RegisterName, number.Text, "reason"));
+            var result = _driver.Apply(new VoidNumberCommand(RegisterName, number.FormattedNumber, "reason"));
             Assert.Equal(
                 number.ArchiveMarker is not null ? CommandStatus.NumberArchived
                     : number.VoidReason is not null ? CommandStatus.NumberVoided
@@ -152,7 +159,7 @@ public sealed class RegisterModelTests
                 );
                 _lastDateByYear[number.Year] =
                     predecessor is null ? default
-                    : predecessor.ArchiveMarker is null ? predecessor.Date
+                    : predecessor.ArchiveMarker is null ? predecessor.DocumentDate
                     : _lastDateByYear[number.Year]; // An archive is not opened for it.
             }
         }
@@ -179,13 +186,15 @@ public sealed class RegisterModelTests
             var result = _driver.Apply(new ArchiveNumbersCommand(RegisterName, "", position));
             var changed = _issuedNumbers.Any(number =>
                 number.VoidReason is not null
-                && exported.TryGetValue(number.Text, out var exportedNumber)
+                && exported.TryGetValue(number.FormattedNumber, out var exportedNumber)
                 && exportedNumber.VoidReason is null
             );
             Assert.Equal(changed ? CommandStatus.RegisterChanged : CommandStatus.Ok, result.Status);
-            foreach (var number in _issuedNumbers.Where(number => !changed && exported.ContainsKey(number.Text)))
+            foreach (
+                var number in _issuedNumbers.Where(number => !changed && exported.ContainsKey(number.FormattedNumber))
+            )
             {
-                Assert.Equal(number.VoidReason, exported[number.Text].VoidReason); // Nothing is lost: the archive has it.
+                Assert.Equal(number.VoidReason, exported[number.FormattedNumber].VoidReason); // Nothing is lost: the archive has it.
                 number.ArchiveMarker = "written";
             }
         }
@@ -210,7 +219,7 @@ public sealed class RegisterModelTests
 
         private static IEnumerable<string> FormatNumbers(CommandResult result) =>
             Enumerable
-                .Range(0, (int)(result.LastValue - result.FirstValue + 1))
-                .Select(index => result.NumberTemplate!.Format(result.FirstValue + index));
+                .Range(0, (int)(result.LastIdOrOffset - result.FirstIdOrOffset + 1))
+                .Select(index => result.NumberTemplate!.Format(result.FirstIdOrOffset + index));
     }
 }

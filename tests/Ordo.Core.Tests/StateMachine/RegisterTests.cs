@@ -10,7 +10,7 @@ public sealed class RegisterTests
 
     public RegisterTests()
     {
-        _driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.Registers));
+        _driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.NumberRegisters));
         CreateRegister();
     }
 
@@ -38,7 +38,7 @@ public sealed class RegisterTests
         Assert.Equal(CommandStatus.Ok, _driver.Apply(new SetFormatCommand("invoices", "B-{yyyy}-{id:000}")).Status);
         if (isRead)
         {
-            ReadInvoices();
+            ReadInvoiceNumbers();
         }
 
         Assert.Equal("B-2026-003", FormatNumber(IssueNumbers(NewYearsEve)));
@@ -49,8 +49,8 @@ public sealed class RegisterTests
     {
         var first = IssueNumbers(NewYearsEve, key: "order-1");
         var retry = IssueNumbers(NewYearsDay, key: "order-1");
-        Assert.Equal(first, retry with { IsReplayedByKey = false });
-        Assert.True(retry.IsReplayedByKey);
+        Assert.Equal(first, retry with { IsReplayedByIdempotencyKey = false });
+        Assert.True(retry.IsReplayedByIdempotencyKey);
         Assert.Equal(CommandStatus.IdempotencyKeyReused, IssueNumbers(NewYearsEve, key: "order-1", count: 2).Status);
     }
 
@@ -58,11 +58,11 @@ public sealed class RegisterTests
     public void Chronological_numbers_are_never_dated_before_their_predecessor()
     {
         CreateRegister("receipts", chronological: true);
-        Assert.Equal(NewYearsEve, IssueNumbers(NewYearsEve, "receipts").NumberTemplate!.Date);
-        Assert.Equal(NewYearsEve, IssueNumbers(NewYearsEve.AddDays(-3), "receipts").NumberTemplate!.Date);
-        Assert.Equal(NewYearsDay, IssueNumbers(NewYearsDay, "receipts").NumberTemplate!.Date);
+        Assert.Equal(NewYearsEve, IssueNumbers(NewYearsEve, "receipts").NumberTemplate!.DocumentDate);
+        Assert.Equal(NewYearsEve, IssueNumbers(NewYearsEve.AddDays(-3), "receipts").NumberTemplate!.DocumentDate);
+        Assert.Equal(NewYearsDay, IssueNumbers(NewYearsDay, "receipts").NumberTemplate!.DocumentDate);
         Assert.Equal("INV-2026-00003", FormatNumber(IssueNumbers(NewYearsEve.AddDays(-3), "receipts"))); // Its predecessor is of the same year.
-        Assert.Equal(NewYearsEve.AddDays(-3), IssueNumbers(NewYearsEve.AddDays(-3)).NumberTemplate!.Date);
+        Assert.Equal(NewYearsEve.AddDays(-3), IssueNumbers(NewYearsEve.AddDays(-3)).NumberTemplate!.DocumentDate);
     }
 
     [Fact]
@@ -72,7 +72,7 @@ public sealed class RegisterTests
         _driver.WallClockMs = 5000;
         Assert.Equal(CommandStatus.Ok, _driver.Apply(new ClosePeriodCommand("invoices", "2026")).Status);
         var rejected = IssueNumbers(NewYearsEve);
-        Assert.Equal((CommandStatus.PeriodClosed, 5000), (rejected.Status, rejected.KeyExpiresAtMs));
+        Assert.Equal((CommandStatus.PeriodClosed, 5000), (rejected.Status, rejected.IdempotencyKeyExpiresAtMs));
         Assert.Equal(CommandStatus.Ok, IssueNumbers(NewYearsEve, key: "before").Status); // It has its number.
         Assert.Equal("INV-2027-00001", FormatNumber(IssueNumbers(NewYearsDay)));
         _driver.Apply(new ClosePeriodCommand("invoices", "2026", IsClosed: false));
@@ -132,21 +132,21 @@ public sealed class RegisterTests
         var command = new IssueNumbersCommand("invoices", NewYearsEve);
         _driver.Apply(command, new SessionRequestId(session, 1, 1));
         Assert.Equal("INV-2026-00001", FormatNumber(VoidNumber("INV-2026-00001")));
-        Assert.Equal((CommandStatus.NumberVoided, 1), (VoidNumber("1").Status, VoidNumber("1").FirstValue));
+        Assert.Equal((CommandStatus.NumberVoided, 1), (VoidNumber("1").Status, VoidNumber("1").FirstIdOrOffset));
         var rejected = IssueNumbers(NewYearsEve, key: "order-1");
         Assert.Equal((CommandStatus.NumberVoided, "INV-2026-00001"), (rejected.Status, FormatNumber(rejected)));
 
         VoidNumber("INV-2026-00002");
         Assert.Equal(CommandStatus.NumberVoided, _driver.Apply(command, new SessionRequestId(session, 1, 1)).Status);
         Assert.Equal("INV-2026-00003", FormatNumber(IssueNumbers(NewYearsEve)));
-        Assert.Equal(["paper jam", "paper jam", null], ReadInvoices().Select(number => number.VoidReason));
+        Assert.Equal(["paper jam", "paper jam", null], ReadInvoiceNumbers().Select(number => number.VoidReason));
     }
 
     [Fact]
     public void Voiding_a_number_does_not_affect_a_later_reuse_of_its_key()
     {
         IssueNumbers(NewYearsEve, key: "monthly");
-        _driver.TimeMs += 8 * StateMachineDriver.DayMs;
+        _driver.ClusterTimeMs += 8 * StateMachineDriver.DayMs;
         Assert.Equal("INV-2026-00002", FormatNumber(IssueNumbers(NewYearsEve, key: "monthly")));
         VoidNumber("INV-2026-00001");
         Assert.Equal(CommandStatus.Ok, IssueNumbers(NewYearsEve, key: "monthly").Status);
@@ -164,7 +164,10 @@ public sealed class RegisterTests
             _driver.Apply(new VoidNumberCommand("receipts", mistyped, "a wrong date"));
         }
 
-        Assert.Equal(new DateOnly(2026, 1, 6), IssueNumbers(new DateOnly(2026, 1, 6), "receipts").NumberTemplate!.Date);
+        Assert.Equal(
+            new DateOnly(2026, 1, 6),
+            IssueNumbers(new DateOnly(2026, 1, 6), "receipts").NumberTemplate!.DocumentDate
+        );
         _driver.Apply(new SetFormatCommand("receipts", "R{yyyy}-{id}"));
         Assert.Equal("R2027-1", FormatNumber(IssueNumbers(NewYearsDay, "receipts")));
     }
@@ -189,9 +192,9 @@ public sealed class RegisterTests
         IssueNumbers(NewYearsEve, count: 3, key: "k");
         var archivePosition = _driver.State.Position;
         IssueNumbers(NewYearsEve);
-        Assert.Equal(3, _driver.Apply(new ArchiveNumbersCommand("invoices", "", archivePosition)).LastValue);
-        Assert.Equal(0, _driver.Apply(new ArchiveNumbersCommand("invoices", "", archivePosition)).LastValue);
-        Assert.Equal(["INV-2026-00004"], ReadInvoices().Select(number => number.FormattedNumber));
+        Assert.Equal(3, _driver.Apply(new ArchiveNumbersCommand("invoices", "", archivePosition)).LastIdOrOffset);
+        Assert.Equal(0, _driver.Apply(new ArchiveNumbersCommand("invoices", "", archivePosition)).LastIdOrOffset);
+        Assert.Equal(["INV-2026-00004"], ReadInvoiceNumbers().Select(number => number.FormattedNumber));
         Assert.Equal(CommandStatus.NumberArchived, VoidNumber("INV-2026-00002").Status);
         Assert.Equal("INV-2026-00001", FormatNumber(IssueNumbers(NewYearsEve, key: "k", count: 3)));
 
@@ -201,7 +204,10 @@ public sealed class RegisterTests
             CommandStatus.RegisterChanged,
             _driver.Apply(new ArchiveNumbersCommand("invoices", "2026", archivePosition)).Status
         );
-        Assert.Equal(1, _driver.Apply(new ArchiveNumbersCommand("invoices", "2026", _driver.State.Position)).LastValue);
+        Assert.Equal(
+            1,
+            _driver.Apply(new ArchiveNumbersCommand("invoices", "2026", _driver.State.Position)).LastIdOrOffset
+        );
         Assert.Equal(0, _driver.State.Registers.RetainedNumberCount);
     }
 
@@ -219,10 +225,10 @@ public sealed class RegisterTests
     public void Exhausted_period_can_be_archived_and_loaded_from_a_snapshot()
     {
         _driver.Apply(
-            new CreateRegisterCommand("last", "{id}", new PeriodRule(PeriodKind.None), Start: long.MaxValue - 2)
+            new CreateRegisterCommand("last", "{id}", new PeriodRule(PeriodKind.None), StartId: long.MaxValue - 2)
         );
         Assert.Equal(CommandStatus.SequenceExhausted, IssueNumbers(NewYearsEve, "last", count: 3).Status);
-        Assert.Equal(long.MaxValue - 1, IssueNumbers(NewYearsEve, "last", count: 2).LastValue);
+        Assert.Equal(long.MaxValue - 1, IssueNumbers(NewYearsEve, "last", count: 2).LastIdOrOffset);
         Assert.Equal(CommandStatus.SequenceExhausted, IssueNumbers(NewYearsEve, "last").Status);
         _driver.Apply(new ArchiveNumbersCommand("last", "", _driver.State.Position));
         Assert.Equal(_driver.State.Hash, SnapshotHelpers.Load(_driver.State.ToSnapshotBytes()).Hash);
@@ -238,12 +244,12 @@ public sealed class RegisterTests
             PeriodStartIds: new Dictionary<string, long> { ["2026"] = 1236 }
         );
         Assert.Equal(CommandStatus.ConfigurationMismatch, _driver.Apply(command).Status);
-        Assert.Equal(CommandStatus.Ok, _driver.Apply(command with { Name = "moved" }).Status);
+        Assert.Equal(CommandStatus.Ok, _driver.Apply(command with { RegisterName = "moved" }).Status);
         Assert.Equal(
             (CommandStatus.Ok, true),
             (
-                _driver.Apply(command with { Name = "moved" }).Status,
-                _driver.Apply(command with { Name = "moved" }).AlreadyExisted
+                _driver.Apply(command with { RegisterName = "moved" }).Status,
+                _driver.Apply(command with { RegisterName = "moved" }).AlreadyExisted
             )
         );
     }
@@ -264,7 +270,7 @@ public sealed class RegisterTests
     public void Full_register_rejects_numbers_until_it_is_archived()
     {
         var driver = new StateMachineDriver(new StateLimits { MaxRegisterNumbers = 3 });
-        driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.Registers));
+        driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.NumberRegisters));
         driver.Apply(new CreateRegisterCommand("a", "{id}", new PeriodRule(PeriodKind.None)));
         driver.Apply(new IssueNumbersCommand("a", NewYearsEve, 3));
         var hashBefore = driver.State.ComputeDataHash();
@@ -274,7 +280,7 @@ public sealed class RegisterTests
         );
         Assert.Equal(hashBefore, driver.State.ComputeDataHash());
         driver.Apply(new ArchiveNumbersCommand("a", "", driver.State.Position));
-        Assert.Equal(4, driver.Apply(new IssueNumbersCommand("a", NewYearsEve)).FirstValue);
+        Assert.Equal(4, driver.Apply(new IssueNumbersCommand("a", NewYearsEve)).FirstIdOrOffset);
     }
 
     [Fact]
@@ -292,7 +298,7 @@ public sealed class RegisterTests
             CommandStatus.NumberNotFound,
             restored.Apply(new ReleaseFenceCommand("invoices", LastUsedId: 4)).Status
         );
-        restored.Apply(new ReleaseFenceCommand("", SkipCount: 10)); // Nobody wants numbers to be left out of a register.
+        restored.Apply(new ReleaseFenceCommand("", SkipIdCount: 10)); // Nobody wants numbers to be left out of a register.
         Assert.Equal(
             CommandStatus.FencedAfterRestore,
             restored.Apply(new IssueNumbersCommand("invoices", NewYearsEve)).Status
@@ -315,7 +321,9 @@ public sealed class RegisterTests
                 ("INV-2027-00001", false),
                 ("INV-2027-00002", true),
             ],
-            ReadInvoices(restored).Skip(1).Select(number => (number.FormattedNumber, number.Date is not null))
+            ReadInvoiceNumbers(restored)
+                .Skip(1)
+                .Select(number => (number.FormattedNumber, number.DocumentDate is not null))
         );
         restored.State.CreateSnapshot().Verify();
     }
@@ -343,12 +351,12 @@ public sealed class RegisterTests
     public void Fence_release_backfills_lost_numbers_or_skips_them_if_all_are_archived()
     {
         var driver = new StateMachineDriver(new StateLimits { MaxRegisterNumbers = 100 });
-        driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.Registers));
+        driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.NumberRegisters));
         driver.Apply(new CreateRegisterCommand("a", "T{yyyy}-{id:000}", new PeriodRule(PeriodKind.None)));
         driver.Apply(new IssueNumbersCommand("a", NewYearsEve));
         Assert.Equal(
             CommandStatus.Ok,
-            driver.State.ReleaseFence(new ReleaseFenceCommand("a") { LastUsedNumbers = ["T2026-003"] })
+            driver.State.ReleaseRestoreFence(new ReleaseFenceCommand("a") { LastUsedNumbers = ["T2026-003"] })
         );
         Assert.Equal(
             ["T2026-001", "T2026-002", "T2026-003"],
@@ -356,12 +364,12 @@ public sealed class RegisterTests
         );
         Assert.Equal(
             CommandStatus.RegisterQuotaExceeded,
-            driver.State.ReleaseFence(new ReleaseFenceCommand("a") { LastUsedNumbers = ["T2026-3000"] })
+            driver.State.ReleaseRestoreFence(new ReleaseFenceCommand("a") { LastUsedNumbers = ["T2026-3000"] })
         );
         driver.Apply(new ArchiveNumbersCommand("a", "", driver.State.Position));
         Assert.Equal(
             CommandStatus.Ok,
-            driver.State.ReleaseFence(new ReleaseFenceCommand("a") { LastUsedNumbers = ["T2026-3000"] })
+            driver.State.ReleaseRestoreFence(new ReleaseFenceCommand("a") { LastUsedNumbers = ["T2026-3000"] })
         );
         Assert.Equal("T2026-3001", FormatNumber(driver.Apply(new IssueNumbersCommand("a", NewYearsEve))));
         driver.State.CreateSnapshot().Verify();
@@ -412,11 +420,11 @@ public sealed class RegisterTests
         Assert.Null(rest.Numbers[^1].VoidReason);
         Assert.Equal(
             [3, 4],
-            ReadInvoices(query: new RegisterQuery("2026", FromId: 3, ToId: 4)).Select(number => number.Id)
+            ReadInvoiceNumbers(query: new RegisterQuery("2026", FromId: 3, ToId: 4)).Select(number => number.Id)
         );
         Assert.Equal(
             ["INV-2027-00001"],
-            ReadInvoices(query: new RegisterQuery(FromDate: NewYearsDay)).Select(number => number.FormattedNumber)
+            ReadInvoiceNumbers(query: new RegisterQuery(FromDate: NewYearsDay)).Select(number => number.FormattedNumber)
         );
     }
 
@@ -443,7 +451,7 @@ public sealed class RegisterTests
         return numbers;
     }
 
-    private List<IssuedNumberDescription> ReadInvoices(
+    private List<IssuedNumberDescription> ReadInvoiceNumbers(
         StateMachineDriver? driver = null,
         RegisterQuery? query = null
     ) => ReadAllNumbers((driver ?? _driver).State, "invoices", query);
@@ -459,11 +467,11 @@ public sealed class RegisterTests
     private CommandResult VoidNumber(string number) =>
         _driver.Apply(new VoidNumberCommand("invoices", number, "paper jam"));
 
-    private static string FormatNumber(CommandResult result) => result.NumberTemplate!.Format(result.FirstValue);
+    private static string FormatNumber(CommandResult result) => result.NumberTemplate!.Format(result.FirstIdOrOffset);
 
     private static IEnumerable<string> FormatNumbers(CommandResult result)
     {
-        for (var id = result.FirstValue; id <= result.LastValue; id++)
+        for (var id = result.FirstIdOrOffset; id <= result.LastIdOrOffset; id++)
         {
             yield return result.NumberTemplate!.Format(id);
         }

@@ -22,20 +22,20 @@ public sealed class RestoreTests
     {
         var restored = RestoreFromBackup();
         var rejected = restored.NextIds("a");
-        Assert.Equal((CommandStatus.FencedAfterRestore, 11), (rejected.Status, rejected.FirstValue));
+        Assert.Equal((CommandStatus.FencedAfterRestore, 11), (rejected.Status, rejected.FirstIdOrOffset));
         Assert.Equal(
             CommandStatus.FencedAfterRestore,
             restored.NextIds("new since the backup".Replace(' ', '.')).Status
         );
-        Assert.Equal(1, restored.NextIds("b", key: "k").FirstValue); // What the backup knows is answered again.
+        Assert.Equal(1, restored.NextIds("b", key: "k").FirstIdOrOffset); // What the backup knows is answered again.
 
         Assert.Equal(CommandStatus.Ok, restored.Apply(new ReleaseFenceCommand("a", LastUsedId: 500)).Status);
-        Assert.Equal(501, restored.NextIds("a").FirstValue);
+        Assert.Equal(501, restored.NextIds("a").FirstIdOrOffset);
         restored.Apply(new ReleaseFenceCommand("a", LastUsedId: 500)); // Saying it twice skips nothing,
-        restored.Apply(new ReleaseFenceCommand("a", SkipCount: 500));
-        Assert.Equal(502, restored.NextIds("a").FirstValue);
+        restored.Apply(new ReleaseFenceCommand("a", SkipIdCount: 500));
+        Assert.Equal(502, restored.NextIds("a").FirstIdOrOffset);
         restored.Apply(new ReleaseFenceCommand("a", LastUsedId: 900)); // and saying it better counts.
-        Assert.Equal(901, restored.NextIds("a").FirstValue);
+        Assert.Equal(901, restored.NextIds("a").FirstIdOrOffset);
         Assert.Equal(CommandStatus.FencedAfterRestore, restored.NextIds("b").Status);
     }
 
@@ -48,7 +48,7 @@ public sealed class RestoreTests
     {
         var restored = RestoreFromBackup();
         restored.Apply(new ReleaseFenceCommand("tens", lastUsedId, skipCount));
-        Assert.Equal(expectedNextId, restored.NextIds("tens").FirstValue);
+        Assert.Equal(expectedNextId, restored.NextIds("tens").FirstIdOrOffset);
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public sealed class RestoreTests
     {
         var restored = RestoreFromBackup();
         restored.Apply(new ReleaseFenceCommand("c", LastUsedId: 70));
-        Assert.Equal(71, restored.NextIds("c").FirstValue);
+        Assert.Equal(71, restored.NextIds("c").FirstIdOrOffset);
     }
 
     [Fact]
@@ -64,14 +64,14 @@ public sealed class RestoreTests
     {
         var restored = RestoreFromBackup();
         restored.Apply(new ReleaseFenceCommand("a"));
-        restored.Apply(new ReleaseFenceCommand("", SkipCount: 100));
-        Assert.Equal((11, 102), (restored.NextIds("a").FirstValue, restored.NextIds("b").FirstValue));
+        restored.Apply(new ReleaseFenceCommand("", SkipIdCount: 100));
+        Assert.Equal((11, 102), (restored.NextIds("a").FirstIdOrOffset, restored.NextIds("b").FirstIdOrOffset));
 
         // Of a name that the backup does not know nobody has said how many ids it has given.
         Assert.Equal(CommandStatus.FencedAfterRestore, restored.NextIds("c").Status);
         restored.Apply(new ReleaseFenceCommand(""));
-        Assert.Equal(1, restored.NextIds("c").FirstValue);
-        Assert.Empty(restored.State.Sequences.ListFences());
+        Assert.Equal(1, restored.NextIds("c").FirstIdOrOffset);
+        Assert.Empty(restored.State.Sequences.ListActiveRestoreFences());
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class RestoreTests
         var restored = RestoreFromBackup();
         Assert.Equal(
             CommandStatus.SequenceExhausted,
-            restored.Apply(new ReleaseFenceCommand("", SkipCount: long.MaxValue / 10)).Status
+            restored.Apply(new ReleaseFenceCommand("", SkipIdCount: long.MaxValue / 10)).Status
         );
         Assert.Equal(
             CommandStatus.SequenceExhausted,
@@ -111,7 +111,10 @@ public sealed class RestoreTests
             {
                 Assert.Equal(CommandStatus.FencedAfterRestore, restored.NextIds(name).Status);
                 restored.Apply(new ReleaseFenceCommand(name, lastUsedId));
-                Assert.True(restored.NextIds(name).FirstValue > lastUsedId, $"{name} gives an id twice, seed {seed}.");
+                Assert.True(
+                    restored.NextIds(name).FirstIdOrOffset > lastUsedId,
+                    $"{name} gives an id twice, seed {seed}."
+                );
             }
 
             void IssueRandomIds(StateMachineDriver target, int requestCount)
@@ -119,7 +122,7 @@ public sealed class RestoreTests
                 for (; requestCount > 0; requestCount--)
                 {
                     var name = $"s{random.Next(5)}";
-                    lastIssued[name] = target.NextIds(name, random.Next(1, 4)).LastValue;
+                    lastIssued[name] = target.NextIds(name, random.Next(1, 4)).LastIdOrOffset;
                 }
             }
         }
@@ -139,7 +142,7 @@ public sealed class RestoreTests
         var restored = RestoreFromBackup();
         restored.Apply(new ReleaseFenceCommand("gone", lastUsedId));
         var result = new StateMachineDriver(SnapshotHelpers.Load(restored.State.ToSnapshotBytes())).NextIds("gone");
-        Assert.Equal((status, expectedNextId), (result.Status, result.FirstValue));
+        Assert.Equal((status, expectedNextId), (result.Status, result.FirstIdOrOffset));
     }
 
     [Fact]

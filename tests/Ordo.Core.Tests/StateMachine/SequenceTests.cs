@@ -73,7 +73,7 @@ public sealed class SequenceTests
 
         Assert.Equal(CommandStatus.Ok, recreated.Status);
         Assert.True(recreated.AlreadyExisted);
-        Assert.Equal((5, 2, 9), (recreated.SequenceStart, recreated.SequenceStep, recreated.LastValue));
+        Assert.Equal((5, 2, 9), (recreated.SequenceStart, recreated.SequenceStep, recreated.LastIdOrOffset));
         Assert.Equal(9, _driver.GetSequence().LastId);
     }
 
@@ -94,18 +94,18 @@ public sealed class SequenceTests
         Assert.Equal(CommandStatus.ConfigurationMismatch, result.Status);
         Assert.Equal(
             (5, 2, IdempotencyKeyRules.DefaultRetentionMs),
-            (result.SequenceStart, result.SequenceStep, result.KeyRetentionMs)
+            (result.SequenceStart, result.SequenceStep, result.IdempotencyKeyRetentionMs)
         );
     }
 
     [Fact]
     public void Recreating_without_a_key_retention_keeps_the_existing_one()
     {
-        _driver.Apply(new CreateSequenceCommand("a", KeyRetentionMs: 1000));
+        _driver.Apply(new CreateSequenceCommand("a", IdempotencyKeyRetentionMs: 1000));
         var recreated = _driver.Apply(new CreateSequenceCommand("a"));
         Assert.Equal(
             (CommandStatus.Ok, true, 1000),
-            (recreated.Status, recreated.AlreadyExisted, recreated.KeyRetentionMs)
+            (recreated.Status, recreated.AlreadyExisted, recreated.IdempotencyKeyRetentionMs)
         );
     }
 
@@ -129,15 +129,15 @@ public sealed class SequenceTests
         Assert.False(_driver.State.Sequences.TryGet("a", out _));
         Assert.Equal(
             (CommandStatus.SequenceRemoved, 11),
-            (_driver.NextIds().Status, _driver.NextIds(key: "k").FirstValue)
+            (_driver.NextIds().Status, _driver.NextIds(key: "k").FirstIdOrOffset)
         );
         Assert.Equal(CommandStatus.NotFound, _driver.NextIds(create: false).Status);
         Assert.Equal((0, 0), (_driver.State.Sequences.Count, _driver.State.IdempotencyKeyCount));
 
         var created = _driver.Apply(new CreateSequenceCommand("a"));
-        Assert.Equal((CommandStatus.Ok, false, 11), (created.Status, created.AlreadyExisted, created.FirstValue));
+        Assert.Equal((CommandStatus.Ok, false, 11), (created.Status, created.AlreadyExisted, created.FirstIdOrOffset));
         Assert.Equal((1, 1), GetIdRange(_driver.NextIds()));
-        Assert.Equal(0, _driver.Apply(new CreateSequenceCommand("a")).FirstValue);
+        Assert.Equal(0, _driver.Apply(new CreateSequenceCommand("a")).FirstIdOrOffset);
     }
 
     [Fact]
@@ -172,19 +172,19 @@ public sealed class SequenceTests
     public void Time_never_decreases()
     {
         _driver.NextIds();
-        var time = _driver.State.TimeMs;
-        _driver.TimeMs -= 5000;
+        var time = _driver.State.ClusterTimeMs;
+        _driver.ClusterTimeMs -= 5000;
         _driver.NextIds();
-        Assert.Equal(time, _driver.State.TimeMs);
-        _driver.TimeMs += 5001;
+        Assert.Equal(time, _driver.State.ClusterTimeMs);
+        _driver.ClusterTimeMs += 5001;
         _driver.NextIds();
-        Assert.Equal(time + 1, _driver.State.TimeMs);
+        Assert.Equal(time + 1, _driver.State.ClusterTimeMs);
     }
 
     private static (long First, long Last) GetIdRange(CommandResult result)
     {
         Assert.Equal(CommandStatus.Ok, result.Status);
-        return (result.FirstValue, result.LastValue);
+        return (result.FirstIdOrOffset, result.LastIdOrOffset);
     }
 
     private IEnumerable<string> ListNames(string after, int limit) =>

@@ -16,12 +16,12 @@ public sealed class SessionTests
     public void Retry_returns_the_stored_response_without_executing()
     {
         var id = _driver.OpenSession();
-        var first = SendRequest(id, 1, 1);
-        SendRequest(id, 2, 1);
+        var first = ApplyNextIdsInSession(id, 1, 1);
+        ApplyNextIdsInSession(id, 2, 1);
 
-        var retry = SendRequest(id, 1, 1);
+        var retry = ApplyNextIdsInSession(id, 1, 1);
 
-        Assert.Equal((1, false), (first.FirstValue, first.IsReplayed));
+        Assert.Equal((1, false), (first.FirstIdOrOffset, first.IsReplayed));
         Assert.Equal(first with { IsReplayed = true }, retry);
         Assert.Equal(2, _driver.GetSequence().LastId);
     }
@@ -42,8 +42,14 @@ public sealed class SessionTests
     public void Requests_may_arrive_out_of_order()
     {
         var id = _driver.OpenSession();
-        Assert.Equal([1, 2, 3], new[] { 3UL, 1UL, 2UL }.Select(number => SendRequest(id, number, 1).FirstValue));
-        Assert.Equal([2, 3, 1], new[] { 1UL, 2UL, 3UL }.Select(number => SendRequest(id, number, 1).FirstValue));
+        Assert.Equal(
+            [1, 2, 3],
+            new[] { 3UL, 1UL, 2UL }.Select(number => ApplyNextIdsInSession(id, number, 1).FirstIdOrOffset)
+        );
+        Assert.Equal(
+            [2, 3, 1],
+            new[] { 1UL, 2UL, 3UL }.Select(number => ApplyNextIdsInSession(id, number, 1).FirstIdOrOffset)
+        );
         Assert.Equal(3, _driver.GetSequence().LastId);
     }
 
@@ -51,14 +57,17 @@ public sealed class SessionTests
     public void Responses_below_the_lowest_pending_number_are_discarded()
     {
         var id = _driver.OpenSession();
-        SendRequest(id, 1, 1);
-        SendRequest(id, 2, 1);
-        SendRequest(id, 3, 3);
+        ApplyNextIdsInSession(id, 1, 1);
+        ApplyNextIdsInSession(id, 2, 1);
+        ApplyNextIdsInSession(id, 3, 3);
 
         Assert.Equal(1, _driver.State.Sessions.ResponseCount);
-        Assert.Equal(CommandStatus.ResponseDiscarded, SendRequest(id, 2, 1).Status);
-        Assert.Equal(CommandStatus.ResponseDiscarded, SendRequest(id, 1, 1).Status);
-        Assert.Equal((3, true), (SendRequest(id, 3, 1).FirstValue, SendRequest(id, 3, 3).IsReplayed));
+        Assert.Equal(CommandStatus.ResponseDiscarded, ApplyNextIdsInSession(id, 2, 1).Status);
+        Assert.Equal(CommandStatus.ResponseDiscarded, ApplyNextIdsInSession(id, 1, 1).Status);
+        Assert.Equal(
+            (3, true),
+            (ApplyNextIdsInSession(id, 3, 1).FirstIdOrOffset, ApplyNextIdsInSession(id, 3, 3).IsReplayed)
+        );
         Assert.Equal(3, _driver.GetSequence().LastId);
     }
 
@@ -68,12 +77,15 @@ public sealed class SessionTests
         var id = _driver.OpenSession();
         for (ulong number = 10; number < 10 + SessionRequestId.WindowSize; number++)
         {
-            Assert.Equal(CommandStatus.Ok, SendRequest(id, number, 10).Status);
+            Assert.Equal(CommandStatus.Ok, ApplyNextIdsInSession(id, number, 10).Status);
         }
 
         Assert.Equal(SessionRequestId.WindowSize, _driver.State.Sessions.ResponseCount);
-        Assert.Equal(CommandStatus.SessionWindowExceeded, SendRequest(id, 10 + SessionRequestId.WindowSize, 10).Status);
-        Assert.Equal(CommandStatus.Ok, SendRequest(id, 10 + SessionRequestId.WindowSize, 11).Status);
+        Assert.Equal(
+            CommandStatus.SessionWindowExceeded,
+            ApplyNextIdsInSession(id, 10 + SessionRequestId.WindowSize, 10).Status
+        );
+        Assert.Equal(CommandStatus.Ok, ApplyNextIdsInSession(id, 10 + SessionRequestId.WindowSize, 11).Status);
         Assert.Equal(SessionRequestId.WindowSize, _driver.State.Sessions.ResponseCount);
         Assert.Equal(SessionRequestId.WindowSize + 1, _driver.GetSequence().LastId);
     }
@@ -82,7 +94,7 @@ public sealed class SessionTests
     public void Precheck_predicts_a_rejection_before_the_request_is_proposed()
     {
         var id = _driver.OpenSession();
-        SendRequest(id, 5, 5);
+        ApplyNextIdsInSession(id, 5, 5);
 
         Assert.Equal(
             CommandStatus.SessionWindowExceeded,
@@ -105,11 +117,11 @@ public sealed class SessionTests
     public void Closing_a_session_removes_it_and_its_responses()
     {
         var id = _driver.OpenSession();
-        SendRequest(id, 1, 1);
+        ApplyNextIdsInSession(id, 1, 1);
         Assert.Equal(CommandStatus.Ok, _driver.Apply(new CloseSessionCommand(id)).Status);
 
         Assert.Equal(CommandStatus.SessionNotFound, _driver.Apply(new CloseSessionCommand(id)).Status);
-        Assert.Equal(CommandStatus.SessionNotFound, SendRequest(id, 2, 1).Status);
+        Assert.Equal(CommandStatus.SessionNotFound, ApplyNextIdsInSession(id, 2, 1).Status);
         Assert.Equal((0, 0), (_driver.State.Sessions.Count, _driver.State.Sessions.ResponseCount));
         Assert.Equal(1, _driver.GetSequence().LastId);
     }
@@ -131,16 +143,16 @@ public sealed class SessionTests
     {
         var idle = _driver.OpenSession();
         var busy = _driver.OpenSession();
-        _driver.TimeMs += StateMachineDriver.DayMs;
-        Assert.Equal(CommandStatus.Ok, SendRequest(busy, 1, 1).Status);
+        _driver.ClusterTimeMs += StateMachineDriver.DayMs;
+        Assert.Equal(CommandStatus.Ok, ApplyNextIdsInSession(busy, 1, 1).Status);
         Assert.Equal(2, _driver.State.Sessions.Count);
 
-        _driver.TimeMs += 1;
+        _driver.ClusterTimeMs += 1;
         _driver.NextIds();
 
         Assert.Equal(1, _driver.State.Sessions.Count);
-        Assert.Equal(CommandStatus.SessionNotFound, SendRequest(idle, 1, 1).Status);
-        Assert.True(SendRequest(busy, 1, 1).IsReplayed);
+        Assert.Equal(CommandStatus.SessionNotFound, ApplyNextIdsInSession(idle, 1, 1).Status);
+        Assert.True(ApplyNextIdsInSession(busy, 1, 1).IsReplayed);
     }
 
     [Fact]
@@ -148,7 +160,7 @@ public sealed class SessionTests
     {
         var driver = new StateMachineDriver(new StateLimits { MaxSessionsExpiredPerCommand = 1 });
         ulong[] ids = [driver.OpenSession(), driver.OpenSession(), driver.OpenSession()];
-        driver.TimeMs += StateMachineDriver.DayMs + 1;
+        driver.ClusterTimeMs += StateMachineDriver.DayMs + 1;
 
         var last = driver.Apply(new NextIdsCommand("a"), new SessionRequestId(ids[2], 1, 1));
 
@@ -161,7 +173,7 @@ public sealed class SessionTests
     public void Stored_response_can_be_looked_up()
     {
         var id = _driver.OpenSession();
-        var result = SendRequest(id, 4, 2);
+        var result = ApplyNextIdsInSession(id, 4, 2);
         Assert.True(_driver.State.TryGetStoredResult(id, 4, out var response));
         Assert.Equal(result, response);
         Assert.False(_driver.State.TryGetStoredResult(id, 3, out _));
@@ -173,7 +185,7 @@ public sealed class SessionTests
     {
         var id = _driver.OpenSession();
         var keyedCommand = new NextIdsCommand("a", 2, IdempotencyKey: "k");
-        var byNumber = SendRequest(id, 1, 1);
+        var byNumber = ApplyNextIdsInSession(id, 1, 1);
         var byKey = _driver.Apply(keyedCommand);
         var restored = SnapshotHelpers.Load(_driver.State.ToSnapshotBytes());
 
@@ -259,9 +271,9 @@ public sealed class SessionTests
         var withoutSession = _driver.Apply(next);
 
         Assert.Equal(first with { IsReplayed = true }, sameNumber);
-        Assert.Equal(first with { IsReplayedByKey = true }, sameKey);
+        Assert.Equal(first with { IsReplayedByIdempotencyKey = true }, sameKey);
         Assert.Equal(CommandStatus.IdempotencyKeyReused, reused.Status);
-        Assert.Equal(first with { IsReplayedByKey = true }, withoutSession);
+        Assert.Equal(first with { IsReplayedByIdempotencyKey = true }, withoutSession);
         Assert.Equal(1, _driver.GetSequence().LastId);
     }
 
@@ -280,8 +292,8 @@ public sealed class SessionTests
                 driver.Apply(next, new SessionRequestId(id, 1, 1)),
                 driver.Apply(next, new SessionRequestId(id, 2, 1))
             );
-            Assert.Equal((true, false), (first.IsReplayed, first.IsReplayedByKey));
-            Assert.Equal((true, true), (second.IsReplayed, second.IsReplayedByKey));
+            Assert.Equal((true, false), (first.IsReplayed, first.IsReplayedByIdempotencyKey));
+            Assert.Equal((true, true), (second.IsReplayed, second.IsReplayedByIdempotencyKey));
         });
     }
 
@@ -301,6 +313,6 @@ public sealed class SessionTests
         Assert.Equal(1, _driver.GetSequence().LastId);
     }
 
-    private CommandResult SendRequest(ulong id, ulong number, ulong lowestPending) =>
+    private CommandResult ApplyNextIdsInSession(ulong id, ulong number, ulong lowestPending) =>
         _driver.Apply(new NextIdsCommand("a"), new SessionRequestId(id, number, lowestPending));
 }

@@ -44,7 +44,7 @@ public sealed class StateLimitsTests
 
         Assert.Equal(CommandStatus.SessionQuotaExceeded, driver.Apply(new OpenSessionCommand()).Status);
         Assert.Equal(CommandStatus.Ok, driver.Apply(new NextIdsCommand("a"), new SessionRequestId(first, 1, 1)).Status);
-        driver.TimeMs += StateMachineDriver.DayMs + 1;
+        driver.ClusterTimeMs += StateMachineDriver.DayMs + 1;
         Assert.Equal(CommandStatus.Ok, driver.Apply(new OpenSessionCommand()).Status);
     }
 

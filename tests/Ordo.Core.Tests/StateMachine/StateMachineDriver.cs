@@ -11,7 +11,7 @@ internal sealed class StateMachineDriver(OrdoState state)
     public const long DayMs = 24 * HourMs;
 
     private readonly ByteWriter _writer = new();
-    private ulong _commandNumber = state.GetLastAppliedCommand(new MemberId(1)).Number;
+    private ulong _commandNumber = state.GetLastAppliedCommandId(new MemberId(1)).Number;
 
     public StateMachineDriver()
         : this(new OrdoState()) { }
@@ -22,7 +22,7 @@ internal sealed class StateMachineDriver(OrdoState state)
     public OrdoState State { get; } = state;
 
     /// <summary>The clock of the proposer.</summary>
-    public long TimeMs { get; set; } = state.TimeMs == 0 ? 1_700_000_000_000 : state.TimeMs;
+    public long ClusterTimeMs { get; set; } = state.ClusterTimeMs == 0 ? 1_700_000_000_000 : state.ClusterTimeMs;
 
     /// <summary>The wall clock of the member that receives the commands.</summary>
     public long WallClockMs { get; set; } = 1000;
@@ -34,11 +34,11 @@ internal sealed class StateMachineDriver(OrdoState state)
         Apply(new SetQuotasCommand(State.Quotas.CurrentQuotas with { MaxTopicBytes = bytes }));
 
     /// <summary>Applies one command for another principal.</summary>
-    public CommandResult ApplyAs(Principal principal, Command command, SessionRequestId? session = null)
+    public CommandResult ApplyAs(Principal principal, Command command, SessionRequestId? sessionRequestId = null)
     {
         var previous = Principal;
         Principal = principal;
-        var result = Apply(command, session);
+        var result = Apply(command, sessionRequestId);
         Principal = previous;
         return result;
     }
@@ -51,25 +51,25 @@ internal sealed class StateMachineDriver(OrdoState state)
             QuotaPercent = quotaPercent,
         };
         Assert.Equal(CommandStatus.Ok, Apply(command).Status);
-        return State.Access.Users.Single(user => user.Name == name);
+        return State.AccessControl.Users.Single(user => user.Name == name);
     }
 
     public void RevokeUser(string name) =>
         Assert.Equal(CommandStatus.Ok, Apply(new SetAccessCommand(name, default, [])).Status);
 
-    public CommandResult Apply(Command command, SessionRequestId? session = null)
+    public CommandResult Apply(Command command, SessionRequestId? sessionRequestId = null)
     {
-        var applied = State.Apply(Encode(new Origin(new MemberId(1), 1, ++_commandNumber), command, session));
+        var applied = State.Apply(Encode(new Origin(new MemberId(1), 1, ++_commandNumber), command, sessionRequestId));
         Assert.Equal(ApplyOutcome.Applied, applied.Outcome);
         return applied.Result;
     }
 
     public ApplyOutcome Apply(Origin origin) => State.Apply(Encode(origin, new NextIdsCommand("a"))).Outcome;
 
-    public byte[] Encode(Origin origin, Command command, SessionRequestId? session = null)
+    public byte[] Encode(Origin origin, Command command, SessionRequestId? sessionRequestId = null)
     {
         _writer.Clear();
-        CommandCodec.Encode(_writer, origin, TimeMs, session, command, WallClockMs, Principal);
+        CommandCodec.Encode(_writer, origin, ClusterTimeMs, sessionRequestId, command, WallClockMs, Principal);
         return _writer.ToArray();
     }
 
@@ -117,19 +117,24 @@ internal static class StateInspectionExtensions
     public static ulong ComputeDataHash(this OrdoState state)
     {
         var progressHash = new ContentHash();
-        progressHash.Add(new ApplyProgressRow(state.Position, state.TimeMs, state.Hash.ChainHash));
-        var (incarnation, number) = state.GetLastAppliedCommand(new MemberId(1));
+        progressHash.Add(new ApplyProgressRow(state.Position, state.ClusterTimeMs, state.Hash.ChainHash));
+        var (incarnation, number) = state.GetLastAppliedCommandId(new MemberId(1));
         progressHash.Add(new LastAppliedCommandRow(new MemberId(1), incarnation, number));
         return state.Hash.ContentHash - progressHash.Value;
     }
 
     /// <summary>What a session keeps under one of its numbers.</summary>
-    public static bool TryGetStoredResult(this OrdoState state, ulong session, ulong number, out CommandResult result)
+    public static bool TryGetStoredResult(
+        this OrdoState state,
+        ulong sessionRequestId,
+        ulong number,
+        out CommandResult result
+    )
     {
         var found = state.Sessions.TryFindResponse(
-            session,
+            sessionRequestId,
             number,
-            new CommandContext(state.Position, state.TimeMs),
+            new CommandContext(state.Position, state.ClusterTimeMs),
             out var response
         );
         result = found ? response.Result : default;

@@ -15,13 +15,13 @@ internal sealed class StateModel(StateLimits limits)
     public Dictionary<string, ModelSequence> Sequences { get; } = [];
 
     /// <summary>The removed names and the ids that would have come next, in the order of removal.</summary>
-    public List<(string Name, long NextId)> RemovedNames { get; } = [];
+    public List<(string Name, long NextId)> RemovedSequences { get; } = [];
 
     public TopicModel Topics { get; } = new(limits);
 
     public ulong Position { get; private set; }
 
-    public long TimeMs { get; private set; }
+    public long ClusterTimeMs { get; private set; }
 
     public (ApplyOutcome Outcome, CommandResult Result) Apply(CommandEnvelope envelope)
     {
@@ -33,23 +33,26 @@ internal sealed class StateModel(StateLimits limits)
 
         _lastAppliedByMember[envelope.Origin.Member] = (envelope.Origin.Incarnation, envelope.Origin.CommandNumber);
         Position++;
-        TimeMs = Math.Max(TimeMs, envelope.TimeMs);
+        ClusterTimeMs = Math.Max(ClusterTimeMs, envelope.ClusterTimeMs);
         RemoveExpired();
         if (envelope.Command.RequiredFeatureLevel > _featureLevel)
         {
             return (outcome, CommandResult.FromStatus(CommandStatus.FeatureLevelTooLow));
         }
 
-        return (outcome, envelope.Session is { } request ? ExecuteInSession(request, envelope) : Execute(envelope));
+        return (
+            outcome,
+            envelope.SessionRequestId is { } request ? ExecuteInSession(request, envelope) : Execute(envelope)
+        );
     }
 
     public IdempotencyKeyInfo? FindIdempotencyKey(string name, string key) =>
         Sequences.TryGetValue(name, out var sequence) && sequence.IdempotencyKeys.TryGetValue(key, out var stored)
             ? new IdempotencyKeyInfo(
-                stored.Response.FirstValue,
-                stored.Response.LastValue,
+                stored.Response.FirstIdOrOffset,
+                stored.Response.LastIdOrOffset,
                 sequence.Step,
-                stored.Response.KeyExpiresAtMs
+                stored.Response.IdempotencyKeyExpiresAtMs
             )
             : null;
 
@@ -79,7 +82,7 @@ internal sealed class StateModel(StateLimits limits)
         {
             foreach (
                 var (key, _) in sequence
-                    .IdempotencyKeys.Where(stored => stored.Value.Response.KeyExpiresAtMs <= TimeMs)
+                    .IdempotencyKeys.Where(stored => stored.Value.Response.IdempotencyKeyExpiresAtMs <= ClusterTimeMs)
                     .ToList()
             )
             {
@@ -89,17 +92,17 @@ internal sealed class StateModel(StateLimits limits)
 
         foreach (
             var (id, _) in _sessions
-                .Where(session => TimeMs - session.Value.LastUsedAtMs > 24 * 60 * 60 * 1000)
+                .Where(session => ClusterTimeMs - session.Value.LastUsedAtMs > 24 * 60 * 60 * 1000)
                 .ToList()
         )
         {
             _sessions.Remove(id);
         }
 
-        Topics.RemoveExpired(TimeMs);
+        Topics.RemoveExpired(ClusterTimeMs);
     }
 
-    private bool IsKeyTableFull =>
+    private bool IsIdempotencyKeyTableFull =>
         Sequences.Values.Sum(sequence => sequence.IdempotencyKeys.Count) + Topics.IdempotencyKeyCount
         >= limits.MaxIdempotencyKeys;
 
@@ -110,19 +113,24 @@ internal sealed class StateModel(StateLimits limits)
             return CommandResult.FromStatus(CommandStatus.SessionNotFound);
         }
 
-        session.LastUsedAtMs = TimeMs;
-        if (request.RequestNumber < session.LowestPendingNumber)
+        session.LastUsedAtMs = ClusterTimeMs;
+        if (request.RequestNumber < session.LowestPendingRequestNumber)
         {
             return CommandResult.FromStatus(CommandStatus.ResponseDiscarded);
         }
 
-        if (request.RequestNumber - request.LowestPendingNumber >= 1024)
+        if (request.RequestNumber - request.LowestPendingRequestNumber >= 1024)
         {
             return CommandResult.FromStatus(CommandStatus.SessionWindowExceeded);
         }
 
-        session.LowestPendingNumber = Math.Max(session.LowestPendingNumber, request.LowestPendingNumber);
-        foreach (var number in session.Responses.Keys.Where(number => number < session.LowestPendingNumber).ToList())
+        session.LowestPendingRequestNumber = Math.Max(
+            session.LowestPendingRequestNumber,
+            request.LowestPendingRequestNumber
+        );
+        foreach (
+            var number in session.Responses.Keys.Where(number => number < session.LowestPendingRequestNumber).ToList()
+        )
         {
             session.Responses.Remove(number);
         }
@@ -167,15 +175,15 @@ internal sealed class StateModel(StateLimits limits)
             NextIdsCommand next => NextIds(next),
             CreateSequenceCommand create => CreateSequence(create),
             RemoveSequenceCommand remove => RemoveSequence(remove),
-            SetKeyRetentionCommand set => SetKeyRetention(set),
+            SetKeyRetentionCommand set => SetIdempotencyKeyRetention(set),
             OpenSessionCommand => OpenSession(),
             CloseSessionCommand close => CloseSession(close),
             RaiseFeatureLevelCommand raise => RaiseFeatureLevel(raise),
             var command => Topics.Execute(
                 command,
                 envelope.WallClockMs,
-                new CommandContext(Position, TimeMs),
-                IsKeyTableFull
+                new CommandContext(Position, ClusterTimeMs),
+                IsIdempotencyKeyTableFull
             ),
         };
 
@@ -197,12 +205,12 @@ internal sealed class StateModel(StateLimits limits)
             return stored.Request == next
                 ? stored.Response with
                 {
-                    IsReplayedByKey = true,
+                    IsReplayedByIdempotencyKey = true,
                 }
                 : new CommandResult
                 {
                     Status = CommandStatus.IdempotencyKeyReused,
-                    KeyExpiresAtMs = stored.Response.KeyExpiresAtMs,
+                    IdempotencyKeyExpiresAtMs = stored.Response.IdempotencyKeyExpiresAtMs,
                 };
         }
 
@@ -211,12 +219,15 @@ internal sealed class StateModel(StateLimits limits)
             return CommandResult.FromStatus(CommandStatus.NotFound);
         }
 
-        if (sequence is null && RemovedNames.Find(removed => removed.Name == next.Name) is { Name: not null } removed)
+        if (
+            sequence is null
+            && RemovedSequences.Find(removed => removed.Name == next.Name) is { Name: not null } removed
+        )
         {
-            return new CommandResult { Status = CommandStatus.SequenceRemoved, FirstValue = removed.NextId };
+            return new CommandResult { Status = CommandStatus.SequenceRemoved, FirstIdOrOffset = removed.NextId };
         }
 
-        if (next.IdempotencyKey is not null && IsKeyTableFull)
+        if (next.IdempotencyKey is not null && IsIdempotencyKeyTableFull)
         {
             return CommandResult.FromStatus(CommandStatus.KeyQuotaExceeded);
         }
@@ -231,10 +242,10 @@ internal sealed class StateModel(StateLimits limits)
             Start = 1,
             Step = 1,
             LastId = 0,
-            KeyRetentionMs = 7 * StateMachineDriver.DayMs,
+            IdempotencyKeyRetentionMs = 7 * StateMachineDriver.DayMs,
         };
-        EvictRemovedNames();
-        return sequence.AllocateIds(next, TimeMs);
+        EvictRemovedSequences();
+        return sequence.AllocateIds(next, ClusterTimeMs);
     }
 
     private CommandResult RemoveSequence(RemoveSequenceCommand remove)
@@ -244,22 +255,22 @@ internal sealed class StateModel(StateLimits limits)
             return CommandResult.FromStatus(CommandStatus.NotFound);
         }
 
-        RemovedNames.Add((remove.Name, (long)Int128.Min(sequence.LastId + sequence.Step, long.MaxValue)));
+        RemovedSequences.Add((remove.Name, (long)Int128.Min(sequence.LastId + sequence.Step, long.MaxValue)));
         return CommandResult.FromStatus(CommandStatus.Ok);
     }
 
-    private void EvictRemovedNames() =>
-        RemovedNames.RemoveRange(0, Math.Max(0, Sequences.Count + RemovedNames.Count - limits.MaxSequences));
+    private void EvictRemovedSequences() =>
+        RemovedSequences.RemoveRange(0, Math.Max(0, Sequences.Count + RemovedSequences.Count - limits.MaxSequences));
 
-    private CommandResult SetKeyRetention(SetKeyRetentionCommand set)
+    private CommandResult SetIdempotencyKeyRetention(SetKeyRetentionCommand set)
     {
         if (!Sequences.TryGetValue(set.Name, out var sequence))
         {
             return CommandResult.FromStatus(CommandStatus.NotFound);
         }
 
-        sequence.KeyRetentionMs = set.KeyRetentionMs;
-        return sequence.ToResult(CommandStatus.Ok);
+        sequence.IdempotencyKeyRetentionMs = set.IdempotencyKeyRetentionMs;
+        return sequence.ToSettingsResult(CommandStatus.Ok);
     }
 
     private CommandResult CreateSequence(CreateSequenceCommand create)
@@ -275,18 +286,20 @@ internal sealed class StateModel(StateLimits limits)
             Start = create.Start,
             Step = create.Step,
             LastId = create.Start - create.Step,
-            KeyRetentionMs = create.KeyRetentionMs ?? 7 * StateMachineDriver.DayMs,
+            IdempotencyKeyRetentionMs = create.IdempotencyKeyRetentionMs ?? 7 * StateMachineDriver.DayMs,
         };
         var isSameConfiguration =
-            (sequence.Start, sequence.Step, sequence.KeyRetentionMs)
-            == (create.Start, create.Step, create.KeyRetentionMs ?? sequence.KeyRetentionMs);
-        var removedEntry = RemovedNames.Find(removed => removed.Name == create.Name);
-        RemovedNames.Remove(removedEntry);
-        EvictRemovedNames();
-        return sequence.ToResult(isSameConfiguration ? CommandStatus.Ok : CommandStatus.ConfigurationMismatch) with
+            (sequence.Start, sequence.Step, sequence.IdempotencyKeyRetentionMs)
+            == (create.Start, create.Step, create.IdempotencyKeyRetentionMs ?? sequence.IdempotencyKeyRetentionMs);
+        var removedEntry = RemovedSequences.Find(removed => removed.Name == create.Name);
+        RemovedSequences.Remove(removedEntry);
+        EvictRemovedSequences();
+        return sequence.ToSettingsResult(
+            isSameConfiguration ? CommandStatus.Ok : CommandStatus.ConfigurationMismatch
+        ) with
         {
             AlreadyExisted = existed,
-            FirstValue = removedEntry.NextId,
+            FirstIdOrOffset = removedEntry.NextId,
         };
     }
 
@@ -297,7 +310,7 @@ internal sealed class StateModel(StateLimits limits)
             return CommandResult.FromStatus(CommandStatus.SessionQuotaExceeded);
         }
 
-        _sessions.Add(Position, new ModelSession { LastUsedAtMs = TimeMs });
+        _sessions.Add(Position, new ModelSession { LastUsedAtMs = ClusterTimeMs });
         return new CommandResult { Status = CommandStatus.Ok, SessionId = Position };
     }
 
@@ -312,24 +325,24 @@ internal sealed class StateModel(StateLimits limits)
 
         public required long Step { get; init; }
 
-        public required long KeyRetentionMs { get; set; }
+        public required long IdempotencyKeyRetentionMs { get; set; }
 
         /// <summary>When the key that came last expires.</summary>
-        public long LastKeyExpiryMs { get; set; }
+        public long LastIdempotencyKeyExpiryMs { get; set; }
 
         /// <summary>Wider than an id, so that the end needs no care.</summary>
         public required Int128 LastId { get; set; }
 
         public Dictionary<string, (NextIdsCommand Request, CommandResult Response)> IdempotencyKeys { get; } = [];
 
-        public CommandResult ToResult(CommandStatus status) =>
+        public CommandResult ToSettingsResult(CommandStatus status) =>
             new()
             {
                 Status = status,
                 SequenceStart = Start,
                 SequenceStep = Step,
-                LastValue = (long)LastId,
-                KeyRetentionMs = KeyRetentionMs,
+                LastIdOrOffset = (long)LastId,
+                IdempotencyKeyRetentionMs = IdempotencyKeyRetentionMs,
             };
 
         public CommandResult AllocateIds(NextIdsCommand next, long timeMs)
@@ -343,15 +356,17 @@ internal sealed class StateModel(StateLimits limits)
             var response = new CommandResult
             {
                 Status = CommandStatus.Ok,
-                FirstValue = (long)(LastId + Step),
-                LastValue = (long)last,
+                FirstIdOrOffset = (long)(LastId + Step),
+                LastIdOrOffset = (long)last,
                 SequenceStep = Step,
-                KeyExpiresAtMs = next.IdempotencyKey is null ? 0 : Math.Max(timeMs + KeyRetentionMs, LastKeyExpiryMs),
+                IdempotencyKeyExpiresAtMs = next.IdempotencyKey is null
+                    ? 0
+                    : Math.Max(timeMs + IdempotencyKeyRetentionMs, LastIdempotencyKeyExpiryMs),
             };
             LastId = last;
             if (next.IdempotencyKey is not null)
             {
-                LastKeyExpiryMs = response.KeyExpiresAtMs;
+                LastIdempotencyKeyExpiryMs = response.IdempotencyKeyExpiresAtMs;
                 IdempotencyKeys[next.IdempotencyKey] = (next, response);
             }
 
@@ -363,7 +378,7 @@ internal sealed class StateModel(StateLimits limits)
     {
         public long LastUsedAtMs { get; set; }
 
-        public ulong LowestPendingNumber { get; set; } = 1;
+        public ulong LowestPendingRequestNumber { get; set; } = 1;
 
         public Dictionary<ulong, (Command Request, CommandResult Result)> Responses { get; } = [];
     }

@@ -33,7 +33,7 @@ public sealed class StateModelTests
         for (var step = 0; step < StepCount; step++)
         {
             var envelope = workload.NextEnvelope();
-            var precheckStatus = envelope.Session is { } request
+            var precheckStatus = envelope.SessionRequestId is { } request
                 ? state.Sessions.PrecheckRequest(request)
                 : CommandStatus.None;
             var applied = state.Apply(workload.Encode(envelope));
@@ -44,7 +44,7 @@ public sealed class StateModelTests
                 expected == (applied.Outcome, applied.Result),
                 $"{context} gave {applied}, the model says {expected}"
             );
-            Assert.True((model.Position, model.TimeMs) == (state.Position, state.TimeMs), context);
+            Assert.True((model.Position, model.ClusterTimeMs) == (state.Position, state.ClusterTimeMs), context);
             Assert.True(
                 precheckStatus == CommandStatus.None
                     || applied.Outcome != ApplyOutcome.Applied
@@ -77,7 +77,12 @@ public sealed class StateModelTests
             workload.NextSessionId(),
             workload.NextRequestNumber()
         );
-        IdempotencyKeyInfo? foundKey = state.Sequences.TryGetIdempotencyKeyInfo(name, key, state.TimeMs, out var info)
+        IdempotencyKeyInfo? foundKey = state.Sequences.TryGetIdempotencyKeyInfo(
+            name,
+            key,
+            state.ClusterTimeMs,
+            out var info
+        )
             ? info
             : null;
         CommandResult? foundResponse = state.TryGetStoredResult(session, number, out var response) ? response : null;
@@ -94,7 +99,7 @@ public sealed class StateModelTests
                 sequence.Value.Start,
                 sequence.Value.Step,
                 (long)sequence.Value.LastId,
-                sequence.Value.KeyRetentionMs
+                sequence.Value.IdempotencyKeyRetentionMs
             ));
         Assert.True(expected.SequenceEqual(state.Sequences.List("", 100)), context);
     }

@@ -5,7 +5,7 @@ namespace Ordo.StateMachine.Tests;
 public sealed class StateSnapshotTests
 {
     private const int StepCount = 2000;
-    private const string DefaultQuotasRecord = "19 8080808001 808080C002";
+    private const string DefaultQuotasRecordHex = "19 8080808001 808080C002";
 
     [Fact]
     public void Same_commands_produce_identical_snapshots()
@@ -240,7 +240,7 @@ public sealed class StateSnapshotTests
         var writeTask = Task.Run(snapshot.ToBytes, TestContext.Current.CancellationToken);
         for (var i = 5000; !writeTask.IsCompleted || i < 10_000; i++)
         {
-            driver.TimeMs += 50_000;
+            driver.ClusterTimeMs += 50_000;
             driver.NextIds(key: "k" + i);
         }
 
@@ -250,31 +250,31 @@ public sealed class StateSnapshotTests
     [Fact]
     public void Encoding_matches_the_documented_format()
     {
-        var driver = new StateMachineDriver { TimeMs = 1000 };
-        driver.Apply(new CreateSequenceCommand("ab", Start: 10, Step: 5, KeyRetentionMs: 2000));
+        var driver = new StateMachineDriver { ClusterTimeMs = 1000 };
+        driver.Apply(new CreateSequenceCommand("ab", Start: 10, Step: 5, IdempotencyKeyRetentionMs: 2000));
         var id = driver.OpenSession();
         driver.Apply(new NextIdsCommand("ab", 2, true, "k"), new SessionRequestId(id, 7, 6));
         driver.Apply(new CreateSequenceCommand("c", Start: 6));
         driver.Apply(new RemoveSequenceCommand("c"));
 
-        var digest = FormatUInt64(Hash64.Compute(Convert.FromHexString("01 026162 02 01 016B".Replace(" ", ""))));
+        var digest = FormatUInt64AsHex(Hash64.Compute(Convert.FromHexString("01 026162 02 01 016B".Replace(" ", ""))));
         AssertRecords(
             driver.State,
-            $"01 0500000000000000 E803000000000000 {FormatUInt64(driver.State.Hash.ChainHash)}",
+            $"01 0500000000000000 E803000000000000 {FormatUInt64AsHex(driver.State.Hash.ChainHash)}",
             "02 01000000 0100000000000000 0500000000000000",
             "03 02 6162 0A00000000000000 0500000000000000 0F00000000000000 D007000000000000 00 00",
             "04 01 6B 05 0A B817 00",
             "05 0200000000000000 E803000000000000 0600000000000000 00",
             $"06 0700000000000000 {digest} 01 00 2B 14 1E 0A F02E",
             "07 0500000000000000 01 63 0600000000000000 00",
-            DefaultQuotasRecord
+            DefaultQuotasRecordHex
         );
     }
 
     [Fact]
     public void Level_2_encoding_matches_the_documented_format()
     {
-        var driver = new StateMachineDriver { TimeMs = 1000, WallClockMs = 2000 };
+        var driver = new StateMachineDriver { ClusterTimeMs = 1000, WallClockMs = 2000 };
         driver.Apply(new RaiseFeatureLevelCommand(2));
         var publish = new PublishCommand(
             "ab",
@@ -298,10 +298,10 @@ public sealed class StateSnapshotTests
         var digest = Convert.ToHexString(writer.WrittenSpan);
         AssertRecords(
             driver.State,
-            $"01 0800000000000000 E803000000000000 {FormatUInt64(driver.State.Hash.ChainHash)}",
+            $"01 0800000000000000 E803000000000000 {FormatUInt64AsHex(driver.State.Hash.ChainHash)}",
             "02 01000000 0100000000000000 0800000000000000",
             "08 02",
-            $"09 02 6162 {FormatUInt64(TopicIds.Create(2, 2000))} 0100000000000000 0500000000000000 5802000000000000 581B000000000000 00 00",
+            $"09 02 6162 {FormatUInt64AsHex(TopicIds.Create(2, 2000))} 0100000000000000 0500000000000000 5802000000000000 581B000000000000 00 00",
             "0A 01 D00F E807 00 0174 78",
             "0A 02 D00F E807 00 00",
             $"0B 01 6B {digest} 01 E88FB2A002 00",
@@ -310,7 +310,7 @@ public sealed class StateSnapshotTests
             "0E 0700000000000000 00000000 0000000000000000 79",
             "0F 0700000000000000 0100000000000000",
             "0E 0800000000000000 00000000 0000000000000000 7A",
-            DefaultQuotasRecord
+            DefaultQuotasRecordHex
         );
     }
 
@@ -319,24 +319,24 @@ public sealed class StateSnapshotTests
     private static void AssertRecords(OrdoState state, params string[] records)
     {
         var expected = records
-            .Append($"FF {FormatUInt64((ulong)records.Length)} {FormatUInt64(state.Hash.ContentHash)}")
+            .Append($"FF {FormatUInt64AsHex((ulong)records.Length)} {FormatUInt64AsHex(state.Hash.ContentHash)}")
             .Select(record => record.Replace(" ", ""))
             .Select(record => $"{record.Length / 2:X2}{record}");
         Assert.Equal("08" + string.Concat(expected), Convert.ToHexString(state.ToSnapshotBytes()));
     }
 
-    private static string FormatUInt64(ulong value) => Convert.ToHexString(BitConverter.GetBytes(value));
+    private static string FormatUInt64AsHex(ulong value) => Convert.ToHexString(BitConverter.GetBytes(value));
 
     private static (StateHash, ulong, long, int, int, int, int, long) SummarizeState(OrdoState state) =>
         (
             state.Hash,
             state.Position,
-            state.TimeMs,
+            state.ClusterTimeMs,
             state.Sequences.Count,
             state.IdempotencyKeyCount,
             state.Sessions.Count,
             state.Sessions.ResponseCount,
-            state.Topics.Bytes
+            state.Topics.TotalSizeBytes
         );
 
     /// <summary>A state with something of everything.</summary>
@@ -350,7 +350,9 @@ public sealed class StateSnapshotTests
                 Math.Min(state.Sequences.Count, state.IdempotencyKeyCount),
                 Math.Min(state.Sessions.Count, state.Sessions.ResponseCount)
             ) < 2
-            || !state.Topics.List("", 100).Any(topic => topic is { CheckpointOffset: > 0, Consumers.Count: > 0 })
+            || !state
+                .Topics.List("", 100)
+                .Any(topic => topic is { CheckpointOffset: > 0, NextOffsetByConsumer.Count: > 0 })
         )
         {
             workload.ObserveResult(state.Apply(workload.NextEncodedCommand()).Result);

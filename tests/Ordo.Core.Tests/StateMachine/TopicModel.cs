@@ -14,7 +14,7 @@ internal sealed class TopicModel(StateLimits limits)
 
     public int IdempotencyKeyCount => _topics.Values.Sum(topic => topic.IdempotencyKeys.Count);
 
-    private long Bytes => _topics.Values.Sum(topic => topic.Bytes);
+    private long SizeBytes => _topics.Values.Sum(topic => topic.SizeBytes);
 
     /// <summary>All that readers see, as text.</summary>
     public override string ToString() =>
@@ -25,9 +25,9 @@ internal sealed class TopicModel(StateLimits limits)
                     entry.Value.Id,
                     entry.Value.FirstOffset,
                     entry.Value.LastOffset,
-                    entry.Value.Bytes,
+                    entry.Value.SizeBytes,
                     entry.Value.Retention,
-                    entry.Value.Consumers,
+                    entry.Value.NextOffsetByConsumer,
                     entry.Value.Messages,
                     entry.Value.Checkpoints.Count > 0 ? entry.Value.Checkpoints[^1] : new ModelCheckpoint(0, 0, [])
                 )
@@ -52,12 +52,12 @@ internal sealed class TopicModel(StateLimits limits)
                         description.Id,
                         description.FirstOffset,
                         description.LastOffset,
-                        description.Bytes,
+                        description.SizeBytes,
                         description.Retention,
-                        description.Consumers,
+                        description.NextOffsetByConsumer,
                         messages.Select(message => new ModelMessage(
                             message.Offset,
-                            message.TimeMs,
+                            message.PublishedAtMs,
                             0,
                             message.ContentType,
                             message.Data.ToArray()
@@ -80,7 +80,7 @@ internal sealed class TopicModel(StateLimits limits)
         {
             foreach (
                 var (key, _) in topic
-                    .IdempotencyKeys.Where(stored => stored.Value.Response.KeyExpiresAtMs <= timeMs)
+                    .IdempotencyKeys.Where(stored => stored.Value.Response.IdempotencyKeyExpiresAtMs <= timeMs)
                     .ToList()
             )
             {
@@ -92,7 +92,7 @@ internal sealed class TopicModel(StateLimits limits)
         {
             _topics
                 .Values.Where(topic => topic.CanTrimFirstMessage && topic.IsMessageExpired(topic.Messages[0], timeMs))
-                .MinBy(topic => topic.Messages[0].TimeMs + topic.Retention.MaxAgeMs)
+                .MinBy(topic => topic.Messages[0].ClusterTimeMs + topic.Retention.MaxAgeMs)
                 ?.Messages.RemoveAt(0);
         }
     }
@@ -110,17 +110,17 @@ internal sealed class TopicModel(StateLimits limits)
                 return SetTopic(set, wallClockMs, context);
             case RemoveTopicCommand remove:
                 return CommandResult.FromStatus(
-                    _topics.Remove(remove.Topic) ? CommandStatus.Ok : CommandStatus.NotFound
+                    _topics.Remove(remove.TopicName) ? CommandStatus.Ok : CommandStatus.NotFound
                 );
             case SetConsumerOffsetCommand setOffset:
-                return ExecuteOnTopic(setOffset.Topic, topic => SetConsumerOffset(topic, setOffset));
+                return ExecuteOnTopic(setOffset.TopicName, topic => SetConsumerOffset(topic, setOffset));
             case SkipMessageCommand skip:
-                return ExecuteOnTopic(skip.Topic, topic => topic.SkipMessage(skip.Offset));
+                return ExecuteOnTopic(skip.TopicName, topic => topic.SkipMessage(skip.Offset));
             case CheckpointPartCommand part:
-                return ExecuteOnTopic(part.Topic, topic => AddCheckpointPart(topic, part, _quotaBytes));
+                return ExecuteOnTopic(part.TopicName, topic => AddCheckpointPart(topic, part, _quotaBytes));
             default:
                 var seal = (SealCheckpointCommand)command;
-                return ExecuteOnTopic(seal.Topic, topic => topic.SealCheckpoint(seal, context.TimeMs));
+                return ExecuteOnTopic(seal.TopicName, topic => topic.SealCheckpoint(seal, context.ClusterTimeMs));
         }
     }
 
@@ -154,7 +154,7 @@ internal sealed class TopicModel(StateLimits limits)
 
     private CommandResult Publish(PublishCommand publish, long wallClockMs, CommandContext context, bool isKeyTableFull)
     {
-        _topics.TryGetValue(publish.Topic, out var topic);
+        _topics.TryGetValue(publish.TopicName, out var topic);
         if (
             publish.IdempotencyKey is not null
             && topic is not null
@@ -164,12 +164,12 @@ internal sealed class TopicModel(StateLimits limits)
             return stored.Request.IsSameAs(publish)
                 ? stored.Response with
                 {
-                    IsReplayedByKey = true,
+                    IsReplayedByIdempotencyKey = true,
                 }
                 : new CommandResult
                 {
                     Status = CommandStatus.IdempotencyKeyReused,
-                    KeyExpiresAtMs = stored.Response.KeyExpiresAtMs,
+                    IdempotencyKeyExpiresAtMs = stored.Response.IdempotencyKeyExpiresAtMs,
                 };
         }
 
@@ -188,32 +188,34 @@ internal sealed class TopicModel(StateLimits limits)
             return CommandResult.FromStatus(CommandStatus.TopicQuotaExceeded);
         }
 
-        var bytesBefore = Bytes;
-        if (!TryReserveQuota(topic, publish, _quotaBytes, context.TimeMs))
+        var bytesBefore = SizeBytes;
+        if (!TryReserveQuota(topic, publish, _quotaBytes, context.ClusterTimeMs))
         {
             return CommandResult.FromStatus(CommandStatus.MessageQuotaExceeded);
         }
 
-        topic ??= _topics[publish.Topic] = new ModelTopic { Id = TopicIds.Create(context.Position, wallClockMs) };
+        topic ??= _topics[publish.TopicName] = new ModelTopic { Id = TopicIds.Create(context.Position, wallClockMs) };
         var response = new CommandResult
         {
             Status = CommandStatus.Ok,
-            FirstValue = topic.LastOffset + 1,
-            LastValue = topic.LastOffset + publish.Messages.Count,
+            FirstIdOrOffset = topic.LastOffset + 1,
+            LastIdOrOffset = topic.LastOffset + publish.Messages.Count,
             SequenceStep = 1,
-            KeyExpiresAtMs = publish.IdempotencyKey is null ? 0 : context.TimeMs + (7 * StateMachineDriver.DayMs),
+            IdempotencyKeyExpiresAtMs = publish.IdempotencyKey is null
+                ? 0
+                : context.ClusterTimeMs + (7 * StateMachineDriver.DayMs),
         };
         topic.Messages.AddRange(
             publish.Messages.Select(message => new ModelMessage(
                 ++topic.LastOffset,
                 wallClockMs,
-                context.TimeMs,
+                context.ClusterTimeMs,
                 message.ContentType,
                 message.Data.ToArray()
             ))
         );
-        topic.TrimMessages(context.TimeMs);
-        Assert.True(Bytes <= Math.Max(_quotaBytes, bytesBefore), "Messages grew beyond the quota.");
+        topic.TrimMessages(context.ClusterTimeMs);
+        Assert.True(SizeBytes <= Math.Max(_quotaBytes, bytesBefore), "Messages grew beyond the quota.");
         if (publish.IdempotencyKey is not null)
         {
             topic.IdempotencyKeys[publish.IdempotencyKey] = (publish, response);
@@ -237,7 +239,7 @@ internal sealed class TopicModel(StateLimits limits)
             topic,
             bytes
                 + (32 * publish.Messages.Count)
-                - (topic?.Messages.Take(trimCount).Sum(message => message.Bytes) ?? 0),
+                - (topic?.Messages.Take(trimCount).Sum(message => message.SizeBytes) ?? 0),
             quotaBytes
         );
     }
@@ -248,7 +250,7 @@ internal sealed class TopicModel(StateLimits limits)
         {
             while (
                 bytes > 0
-                && Bytes + bytes > quotaBytes
+                && SizeBytes + bytes > quotaBytes
                 && candidate.CanTrimFirstMessage
                 && candidate.Checkpoints.Count > 0
             )
@@ -257,12 +259,12 @@ internal sealed class TopicModel(StateLimits limits)
             }
         }
 
-        return bytes <= 0 || Bytes + bytes <= quotaBytes;
+        return bytes <= 0 || SizeBytes + bytes <= quotaBytes;
     }
 
     private CommandResult SetTopic(SetTopicCommand set, long wallClockMs, CommandContext context)
     {
-        if (!_topics.TryGetValue(set.Topic, out var topic))
+        if (!_topics.TryGetValue(set.TopicName, out var topic))
         {
             if (set.IsUpdate || _topics.Count >= limits.MaxTopics)
             {
@@ -271,7 +273,7 @@ internal sealed class TopicModel(StateLimits limits)
                 );
             }
 
-            _topics[set.Topic] = new ModelTopic
+            _topics[set.TopicName] = new ModelTopic
             {
                 Id = TopicIds.Create(context.Position, wallClockMs),
                 Retention = set.Retention,
@@ -282,7 +284,7 @@ internal sealed class TopicModel(StateLimits limits)
         if (set.IsUpdate)
         {
             topic.Retention = set.Retention;
-            topic.TrimMessages(context.TimeMs);
+            topic.TrimMessages(context.ClusterTimeMs);
         }
 
         return new CommandResult
@@ -299,18 +301,20 @@ internal sealed class TopicModel(StateLimits limits)
             return CommandStatus.MessageNotFound;
         }
 
-        var currentOffset = topic.Consumers.GetValueOrDefault(setOffset.Consumer);
+        var currentOffset = topic.NextOffsetByConsumer.GetValueOrDefault(setOffset.ConsumerName);
         if (setOffset.NextOffset == 0)
         {
-            return topic.Consumers.Remove(setOffset.Consumer) ? CommandStatus.Ok : CommandStatus.MessageNotFound;
+            return topic.NextOffsetByConsumer.Remove(setOffset.ConsumerName)
+                ? CommandStatus.Ok
+                : CommandStatus.MessageNotFound;
         }
 
-        if (currentOffset == 0 && _topics.Values.Sum(other => other.Consumers.Count) >= limits.MaxTopics)
+        if (currentOffset == 0 && _topics.Values.Sum(other => other.NextOffsetByConsumer.Count) >= limits.MaxTopics)
         {
             return CommandStatus.ConsumerQuotaExceeded;
         }
 
-        topic.Consumers[setOffset.Consumer] = setOffset.AllowRewind
+        topic.NextOffsetByConsumer[setOffset.ConsumerName] = setOffset.AllowRewind
             ? setOffset.NextOffset
             : Math.Max(currentOffset, setOffset.NextOffset);
         return CommandStatus.Ok;
@@ -321,20 +325,23 @@ internal sealed class TopicModel(StateLimits limits)
         var isFirstPart = part.PartIndex == 0;
         if (
             !isFirstPart
-            && (topic.PendingUpload?.Id != part.UploadId || topic.PendingUpload.Parts.Count != part.PartIndex)
+            && (
+                topic.PendingCheckpoint?.UploadId != part.UploadId
+                || topic.PendingCheckpoint.Parts.Count != part.PartIndex
+            )
         )
         {
             return CommandStatus.CheckpointIncomplete;
         }
 
-        var bytes = part.Data.Length + 21 - (isFirstPart ? topic.PendingUpload?.Bytes ?? 0 : 0);
+        var bytes = part.Data.Length + 21 - (isFirstPart ? topic.PendingCheckpoint?.SizeBytes ?? 0 : 0);
         if (!TryReserveQuota(topic, bytes, quotaBytes) && !TryReserveQuota(topic, bytes, quotaBytes + (quotaBytes / 4)))
         {
             return CommandStatus.MessageQuotaExceeded;
         }
 
-        topic.PendingUpload = isFirstPart ? new ModelCheckpoint(part.UploadId, 0, []) : topic.PendingUpload;
-        topic.PendingUpload!.Parts.Add(part.Data.ToArray());
+        topic.PendingCheckpoint = isFirstPart ? new ModelCheckpoint(part.UploadId, 0, []) : topic.PendingCheckpoint;
+        topic.PendingCheckpoint!.Parts.Add(part.Data.ToArray());
         return CommandStatus.Ok;
     }
 
@@ -348,23 +355,25 @@ internal sealed class TopicModel(StateLimits limits)
 
         public List<ModelMessage> Messages { get; } = [];
 
-        public SortedDictionary<string, long> Consumers { get; } = new(StringComparer.Ordinal);
+        public SortedDictionary<string, long> NextOffsetByConsumer { get; } = new(StringComparer.Ordinal);
 
         public List<ModelCheckpoint> Checkpoints { get; } = [];
 
-        public ModelCheckpoint? PendingUpload { get; set; }
+        public ModelCheckpoint? PendingCheckpoint { get; set; }
 
         public Dictionary<string, (PublishCommand Request, CommandResult Response)> IdempotencyKeys { get; } = [];
 
         public long FirstOffset => Messages.Count > 0 ? Messages[0].Offset : LastOffset + 1;
 
-        public long Bytes =>
-            Messages.Sum(item => item.Bytes) + Checkpoints.Sum(item => item.Bytes) + (PendingUpload?.Bytes ?? 0);
+        public long SizeBytes =>
+            Messages.Sum(item => item.SizeBytes)
+            + Checkpoints.Sum(item => item.SizeBytes)
+            + (PendingCheckpoint?.SizeBytes ?? 0);
 
         public bool CanTrimFirstMessage => Messages.Count > 0 && CanTrimMessage(Messages[0]);
 
         public bool IsMessageExpired(ModelMessage message, long timeMs) =>
-            Retention.MaxAgeMs > 0 && message.TimeMs + Retention.MaxAgeMs <= timeMs;
+            Retention.MaxAgeMs > 0 && message.ClusterTimeMs + Retention.MaxAgeMs <= timeMs;
 
         public void TrimMessages(long timeMs) => Messages.RemoveRange(0, CountMessagesToTrim(0, 0, timeMs));
 
@@ -405,9 +414,9 @@ internal sealed class TopicModel(StateLimits limits)
         public CommandStatus SealCheckpoint(SealCheckpointCommand seal, long timeMs)
         {
             if (
-                PendingUpload is null
-                || PendingUpload.Id != seal.UploadId
-                || PendingUpload.Parts.Count != seal.PartCount
+                PendingCheckpoint is null
+                || PendingCheckpoint.UploadId != seal.UploadId
+                || PendingCheckpoint.Parts.Count != seal.PartCount
             )
             {
                 return CommandStatus.CheckpointIncomplete;
@@ -420,7 +429,7 @@ internal sealed class TopicModel(StateLimits limits)
 
             if (Checkpoints.Count > 0 && seal.Offset <= Checkpoints[^1].Offset)
             {
-                PendingUpload = null;
+                PendingCheckpoint = null;
                 return seal.Offset == Checkpoints[^1].Offset ? CommandStatus.Ok : CommandStatus.CheckpointOutdated;
             }
 
@@ -429,8 +438,8 @@ internal sealed class TopicModel(StateLimits limits)
                 return CommandStatus.MessageNotFound;
             }
 
-            Checkpoints.Add(PendingUpload with { Offset = seal.Offset });
-            PendingUpload = null;
+            Checkpoints.Add(PendingCheckpoint with { Offset = seal.Offset });
+            PendingCheckpoint = null;
             Checkpoints.RemoveRange(0, Math.Max(0, Checkpoints.Count - 2));
             TrimMessages(timeMs);
             return CommandStatus.Ok;
@@ -447,29 +456,35 @@ internal sealed class TopicModel(StateLimits limits)
                     (Retention.MaxMessages > 0 && remaining > Retention.MaxMessages)
                     || (
                         Retention.MaxBytes > 0
-                        && Messages.Skip(trimCount).Sum(message => message.Bytes) + addedBytes > Retention.MaxBytes
+                        && Messages.Skip(trimCount).Sum(message => message.SizeBytes) + addedBytes > Retention.MaxBytes
                     )
                 );
         }
     }
 
-    private sealed record ModelMessage(long Offset, long WallClockMs, long TimeMs, string ContentType, byte[] Data)
+    private sealed record ModelMessage(
+        long Offset,
+        long WallClockMs,
+        long ClusterTimeMs,
+        string ContentType,
+        byte[] Data
+    )
     {
         public bool IsSkipped { get; set; }
 
-        public long Bytes { get; } =
+        public long SizeBytes { get; } =
             1
             + GetVarIntLength(Offset)
             + GetVarIntLength(WallClockMs)
-            + GetVarIntLength(TimeMs)
+            + GetVarIntLength(ClusterTimeMs)
             + 2
             + ContentType.Length
             + Data.Length;
     }
 
-    private sealed record ModelCheckpoint(ulong Id, long Offset, List<byte[]> Parts)
+    private sealed record ModelCheckpoint(ulong UploadId, long Offset, List<byte[]> Parts)
     {
-        public long Bytes => Parts.Sum(part => part.Length + 21);
+        public long SizeBytes => Parts.Sum(part => part.Length + 21);
     }
 }
 

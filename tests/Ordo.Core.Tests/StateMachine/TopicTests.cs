@@ -25,21 +25,26 @@ public sealed class TopicTests
                 [new MessageContent("{}"u8.ToArray(), "application/json"), new MessageContent(default)]
             )
         );
-        var messages = _topicDriver.Read(1)!.Messages;
+        var messages = _topicDriver.ReadPage(1)!.Messages;
         Assert.Equal(
             [(1, 1000, "application/json", 2), (2, 1000, "", 0)],
-            messages.Select(message => (message.Offset, message.TimeMs, message.ContentType, message.Data.Length))
+            messages.Select(message =>
+                (message.Offset, message.PublishedAtMs, message.ContentType, message.Data.Length)
+            )
         );
     }
 
     [Fact]
     public void Out_of_range_wall_clock_is_clamped()
     {
-        _topicDriver.Driver.WallClockMs = long.MinValue;
+        _topicDriver.StateMachineDriver.WallClockMs = long.MinValue;
         _topicDriver.Publish("a");
-        _topicDriver.Driver.WallClockMs = long.MaxValue;
+        _topicDriver.StateMachineDriver.WallClockMs = long.MaxValue;
         _topicDriver.Publish("b");
-        Assert.Equal([0, CommandCodec.MaxTimeMs], _topicDriver.Read(1)!.Messages.Select(message => message.TimeMs));
+        Assert.Equal(
+            [0, CommandCodec.MaxTimeMs],
+            _topicDriver.ReadPage(1)!.Messages.Select(message => message.PublishedAtMs)
+        );
     }
 
     [Fact]
@@ -91,7 +96,7 @@ public sealed class TopicTests
             2,
             _topicDriver
                 .Apply(new PublishCommand("t", [new MessageContent(default)], CreateIfMissing: false))
-                .FirstValue
+                .FirstIdOrOffset
         );
     }
 
@@ -100,12 +105,12 @@ public sealed class TopicTests
     {
         var first = _topicDriver.PublishTo("t", "k", "a", "b");
         _topicDriver.Publish("c");
-        Assert.Equal(first with { IsReplayedByKey = true }, _topicDriver.PublishTo("t", "k", "a", "b"));
+        Assert.Equal(first with { IsReplayedByIdempotencyKey = true }, _topicDriver.PublishTo("t", "k", "a", "b"));
         Assert.Equal("1a 2b 3c", _topicDriver.FormatMessages());
 
-        _topicDriver.Driver.TimeMs = first.KeyExpiresAtMs - 1;
+        _topicDriver.StateMachineDriver.ClusterTimeMs = first.IdempotencyKeyExpiresAtMs - 1;
         Assert.True(_topicDriver.PublishTo("t", "k", "a", "b").IsReplayed);
-        _topicDriver.Driver.TimeMs = first.KeyExpiresAtMs;
+        _topicDriver.StateMachineDriver.ClusterTimeMs = first.IdempotencyKeyExpiresAtMs;
         Assert.Equal((4, 5), GetOffsetRange(_topicDriver.PublishTo("t", "k", "a", "b")));
     }
 
@@ -114,11 +119,14 @@ public sealed class TopicTests
     {
         var first = _topicDriver.PublishTo("t", "k", "a");
         Assert.Equal(
-            (CommandStatus.IdempotencyKeyReused, first.KeyExpiresAtMs),
-            (_topicDriver.PublishTo("t", "k", "b").Status, _topicDriver.PublishTo("t", "k", "a", "a").KeyExpiresAtMs)
+            (CommandStatus.IdempotencyKeyReused, first.IdempotencyKeyExpiresAtMs),
+            (
+                _topicDriver.PublishTo("t", "k", "b").Status,
+                _topicDriver.PublishTo("t", "k", "a", "a").IdempotencyKeyExpiresAtMs
+            )
         );
         Assert.False(_topicDriver.PublishTo("u", "k", "a").IsReplayed);
-        Assert.False(_topicDriver.Driver.NextIds("t", key: "k").IsReplayed);
+        Assert.False(_topicDriver.StateMachineDriver.NextIds("t", key: "k").IsReplayed);
         Assert.Equal("1a", _topicDriver.FormatMessages());
     }
 
@@ -133,16 +141,40 @@ public sealed class TopicTests
         var result = _topicDriver.Apply(publish);
         var state = SnapshotHelpers.Load(_topicDriver.State.ToSnapshotBytes());
 
-        Assert.True(state.TryFindStoredResult(session: null, publish, Principal.System, out var found));
+        Assert.True(state.TryFindStoredResult(sessionRequestId: null, publish, Principal.System, out var found));
         Assert.Equal(result, found);
         Assert.False(
-            state.TryFindStoredResult(session: null, publish with { IdempotencyKey = "other" }, Principal.System, out _)
+            state.TryFindStoredResult(
+                sessionRequestId: null,
+                publish with
+                {
+                    IdempotencyKey = "other",
+                },
+                Principal.System,
+                out _
+            )
         );
         Assert.False(
-            state.TryFindStoredResult(session: null, publish with { CreateIfMissing = false }, Principal.System, out _)
+            state.TryFindStoredResult(
+                sessionRequestId: null,
+                publish with
+                {
+                    CreateIfMissing = false,
+                },
+                Principal.System,
+                out _
+            )
         );
         Assert.False(
-            state.TryFindStoredResult(session: null, publish with { IdempotencyKey = null }, Principal.System, out _)
+            state.TryFindStoredResult(
+                sessionRequestId: null,
+                publish with
+                {
+                    IdempotencyKey = null,
+                },
+                Principal.System,
+                out _
+            )
         );
     }
 
@@ -173,14 +205,14 @@ public sealed class TopicTests
     public void Size_retention_trims_the_oldest_messages_but_keeps_the_newest()
     {
         _topicDriver.Publish("a");
-        var messageBytes = _topicDriver.Description.Bytes;
+        var messageBytes = _topicDriver.TopicDescription.SizeBytes;
         _topicDriver.SetRetention(new TopicRetention(MaxBytes: 2 * messageBytes));
         _topicDriver.Publish("b");
         Assert.Equal("1a 2b", _topicDriver.FormatMessages());
         _topicDriver.Publish("c");
         Assert.Equal("2b 3c", _topicDriver.FormatMessages());
         _topicDriver.Publish(new string('d', 100));
-        Assert.Equal((4, 4), (_topicDriver.Description.FirstOffset, _topicDriver.Description.LastOffset));
+        Assert.Equal((4, 4), (_topicDriver.TopicDescription.FirstOffset, _topicDriver.TopicDescription.LastOffset));
     }
 
     [Fact]
@@ -188,20 +220,24 @@ public sealed class TopicTests
     {
         _topicDriver.SetRetention(new TopicRetention(MaxAgeMs: 1000));
         _topicDriver.Publish("a");
-        _topicDriver.Driver.TimeMs += 500;
+        _topicDriver.StateMachineDriver.ClusterTimeMs += 500;
         _topicDriver.Publish("b");
-        _topicDriver.Driver.TimeMs += 499;
-        _topicDriver.Driver.NextIds();
+        _topicDriver.StateMachineDriver.ClusterTimeMs += 499;
+        _topicDriver.StateMachineDriver.NextIds();
         Assert.Equal("1a 2b", _topicDriver.FormatMessages());
-        _topicDriver.Driver.TimeMs += 1;
-        _topicDriver.Driver.NextIds();
+        _topicDriver.StateMachineDriver.ClusterTimeMs += 1;
+        _topicDriver.StateMachineDriver.NextIds();
         Assert.Equal("2b", _topicDriver.FormatMessages());
 
-        _topicDriver.Driver.TimeMs += 500;
-        _topicDriver.Driver.NextIds();
+        _topicDriver.StateMachineDriver.ClusterTimeMs += 500;
+        _topicDriver.StateMachineDriver.NextIds();
         Assert.Equal(
             (3, 2, 0),
-            (_topicDriver.Description.FirstOffset, _topicDriver.Description.LastOffset, _topicDriver.Description.Bytes)
+            (
+                _topicDriver.TopicDescription.FirstOffset,
+                _topicDriver.TopicDescription.LastOffset,
+                _topicDriver.TopicDescription.SizeBytes
+            )
         );
         Assert.Equal((3, 3), GetOffsetRange(_topicDriver.Publish("c")));
     }
@@ -214,11 +250,11 @@ public sealed class TopicTests
         topics.Apply(new SetTopicCommand("u", new TopicRetention(MaxAgeMs: 500)));
         topics.Publish("a", "b", "c");
         topics.PublishTo("u", key: null, "x");
-        topics.Driver.TimeMs += 5000;
+        topics.StateMachineDriver.ClusterTimeMs += 5000;
 
-        topics.Driver.NextIds();
+        topics.StateMachineDriver.NextIds();
         Assert.Equal(("2b 3c", ""), (topics.FormatMessages(), topics.FormatMessages("u")));
-        topics.Driver.NextIds();
+        topics.StateMachineDriver.NextIds();
         Assert.Equal("", topics.FormatMessages());
     }
 
@@ -296,7 +332,7 @@ public sealed class TopicTests
                 CommandStatus.Ok,
                 _topicDriver.Apply(new SetConsumerOffsetCommand("t", "r", nextOffset, allowRewind)).Status
             );
-            return _topicDriver.Description.Consumers.GetValueOrDefault("r");
+            return _topicDriver.TopicDescription.NextOffsetByConsumer.GetValueOrDefault("r");
         }
     }
 
@@ -326,7 +362,7 @@ public sealed class TopicTests
         _topicDriver.Publish("a", "b", "c");
         var page = _topicDriver.State.Topics.ReadPage("t", new TopicCursor(0, 1), limit: 2)!;
         Assert.Equal(
-            (TopicPageKind.Messages, 2, new TopicCursor(_topicDriver.Description.Id, 3)),
+            (TopicPageKind.Messages, 2, new TopicCursor(_topicDriver.TopicDescription.Id, 3)),
             (page.Kind, page.Messages.Count, page.NextCursor)
         );
         page = _topicDriver.State.Topics.ReadPage("t", page.NextCursor, limit: 2)!;
@@ -339,11 +375,11 @@ public sealed class TopicTests
     public void A_cursor_beyond_the_end_is_rejected_for_reads_and_acknowledgments()
     {
         _topicDriver.Publish("a", "b");
-        Assert.Null(_topicDriver.Read(3));
-        var page = _topicDriver.Read(4)!;
+        Assert.Null(_topicDriver.ReadPage(3));
+        var page = _topicDriver.ReadPage(4)!;
         Assert.Equal(
             (TopicPageKind.OffsetOutOfRange, CursorError.BeyondEnd, 1),
-            (page.Kind, page.Error, page.NextCursor.NextOffset)
+            (page.Kind, page.CursorError, page.NextCursor.NextOffset)
         );
         Assert.Equal(
             CommandStatus.MessageNotFound,
@@ -374,7 +410,7 @@ public sealed class TopicTests
 
         var driver = new StateMachineDriver(_topicDriver.State);
         driver.Apply(new PublishCommand("t", [new(new byte[1]), new(new byte[1]), new(new byte[1])]));
-        Assert.Equal(CursorError.TopicIdMismatch, driver.State.Topics.ReadPage("t", cursor)!.Error);
+        Assert.Equal(CursorError.TopicIdMismatch, driver.State.Topics.ReadPage("t", cursor)!.CursorError);
         Assert.Equal(
             CommandStatus.NotFound,
             driver.Apply(new SetConsumerOffsetCommand("t", "r", 3, TopicId: cursor.TopicId)).Status
@@ -391,9 +427,9 @@ public sealed class TopicTests
     {
         _topicDriver.Publish(new string('a', 300_000));
         _topicDriver.Publish(new string('b', 100_000), new string('c', 100_000), new string('d', 100_000), "e");
-        Assert.Equal(2, _topicDriver.Read(1)!.NextCursor.NextOffset);
-        Assert.Equal(5, _topicDriver.Read(2)!.NextCursor.NextOffset);
-        Assert.Equal(6, _topicDriver.Read(5)!.NextCursor.NextOffset);
+        Assert.Equal(2, _topicDriver.ReadPage(1)!.NextCursor.NextOffset);
+        Assert.Equal(5, _topicDriver.ReadPage(2)!.NextCursor.NextOffset);
+        Assert.Equal(6, _topicDriver.ReadPage(5)!.NextCursor.NextOffset);
     }
 
     [Fact]
@@ -401,14 +437,14 @@ public sealed class TopicTests
     {
         _topicDriver.Publish("a", "b", "c");
         _topicDriver.SetRetention(new TopicRetention(MaxMessages: 2));
-        var page = _topicDriver.Read(1)!;
+        var page = _topicDriver.ReadPage(1)!;
         Assert.Equal(
             (TopicPageKind.OffsetOutOfRange, 2, 0),
             (page.Kind, page.NextCursor.NextOffset, page.CheckpointOffset)
         );
 
         _topicDriver.SaveCheckpoint(3);
-        page = _topicDriver.Read(1)!;
+        page = _topicDriver.ReadPage(1)!;
         Assert.Equal(
             (TopicPageKind.OffsetOutOfRange, 4, 3),
             (page.Kind, page.NextCursor.NextOffset, page.CheckpointOffset)
@@ -449,22 +485,26 @@ public sealed class TopicTests
         _topicDriver.Apply(new SkipMessageCommand("t", 1));
         _topicDriver.SaveCheckpoint(1);
         _topicDriver.Apply(new CheckpointPartCommand("t", 9, 0, new byte[5]));
-        var cursor = new TopicCursor(_topicDriver.Description.Id, 2);
+        var cursor = new TopicCursor(_topicDriver.TopicDescription.Id, 2);
         Assert.Equal(CommandStatus.Ok, _topicDriver.Apply(new RemoveTopicCommand("t")).Status);
         Assert.Equal(
             (0, 0, 0),
-            (_topicDriver.State.Topics.Count, _topicDriver.State.Topics.Bytes, _topicDriver.State.IdempotencyKeyCount)
+            (
+                _topicDriver.State.Topics.Count,
+                _topicDriver.State.Topics.TotalSizeBytes,
+                _topicDriver.State.IdempotencyKeyCount
+            )
         );
         Assert.Equal(CommandStatus.NotFound, _topicDriver.ApplyExpectingNoChange(new RemoveTopicCommand("t")));
 
         Assert.Equal((1, 3), GetOffsetRange(_topicDriver.PublishTo("t", "k", "x", "y", "z")));
         var page = _topicDriver.State.Topics.ReadPage("t", cursor)!;
         Assert.Equal(
-            (TopicPageKind.OffsetOutOfRange, new TopicCursor(_topicDriver.Description.Id, 1)),
+            (TopicPageKind.OffsetOutOfRange, new TopicCursor(_topicDriver.TopicDescription.Id, 1)),
             (page.Kind, page.NextCursor)
         );
-        Assert.NotEqual(cursor.TopicId, _topicDriver.Description.Id);
-        Assert.Empty(_topicDriver.Description.Consumers);
+        Assert.NotEqual(cursor.TopicId, _topicDriver.TopicDescription.Id);
+        Assert.Empty(_topicDriver.TopicDescription.NextOffsetByConsumer);
         Assert.Equal("1x 2y 3z", _topicDriver.FormatMessages());
     }
 
@@ -479,7 +519,7 @@ public sealed class TopicTests
             _topicDriver.PublishTo("u", "k", "a", "b");
             _topicDriver.Apply(new RemoveTopicCommand("u"));
             Assert.Equal(hashBefore, _topicDriver.State.ComputeDataHash());
-            _topicDriver.Driver.TimeMs += 5000;
+            _topicDriver.StateMachineDriver.ClusterTimeMs += 5000;
         }
     }
 
@@ -492,10 +532,10 @@ public sealed class TopicTests
             var topics = new TopicDriver(RandomWorkload.Limits);
             for (var step = 0; step < 1000; step++)
             {
-                topics.Driver.WallClockMs = workload.NextWallClockMs();
+                topics.StateMachineDriver.WallClockMs = workload.NextWallClockMs();
                 var (hashBefore, bytes, command) = (
                     topics.State.ComputeDataHash(),
-                    topics.State.Topics.Bytes,
+                    topics.State.Topics.TotalSizeBytes,
                     workload.NextCommand()
                 );
                 var result = topics.Apply(command);
@@ -503,7 +543,7 @@ public sealed class TopicTests
                 var isRejected = result.Status is not (CommandStatus.Ok or CommandStatus.CheckpointOutdated);
                 var hasTrimmed =
                     result.Status == CommandStatus.MessageQuotaExceeded
-                    && topics.State.Topics.Bytes < bytes
+                    && topics.State.Topics.TotalSizeBytes < bytes
                     && topics.State.Topics.List("", 100).Any(description => description.CheckpointOffset > 0);
                 Assert.True(
                     !isRejected || hasTrimmed || hashBefore == topics.State.ComputeDataHash(),
@@ -516,7 +556,7 @@ public sealed class TopicTests
     private static (long, long) GetOffsetRange(CommandResult result)
     {
         Assert.Equal((CommandStatus.Ok, false), (result.Status, result.IsReplayed));
-        return (result.FirstValue, result.LastValue);
+        return (result.FirstIdOrOffset, result.LastIdOrOffset);
     }
 }
 
@@ -527,22 +567,22 @@ internal sealed class TopicDriver
 
     public TopicDriver(StateLimits? limits = null)
     {
-        Driver = new StateMachineDriver(limits ?? StateLimits.Default);
+        StateMachineDriver = new StateMachineDriver(limits ?? StateLimits.Default);
         Apply(new RaiseFeatureLevelCommand(FeatureLevel.Topics));
     }
 
-    public StateMachineDriver Driver { get; }
+    public StateMachineDriver StateMachineDriver { get; }
 
-    public OrdoState State => Driver.State;
+    public OrdoState State => StateMachineDriver.State;
 
-    public TopicDescription Description => State.Topics.Find("t")!;
+    public TopicDescription TopicDescription => State.Topics.Find("t")!;
 
     public long QuotaBytes
     {
-        set => Driver.SetTopicQuota(value);
+        set => StateMachineDriver.SetTopicQuota(value);
     }
 
-    public CommandResult Apply(Command command) => Driver.Apply(command);
+    public CommandResult Apply(Command command) => StateMachineDriver.Apply(command);
 
     /// <summary>Applies what must change nothing, and gives its status.</summary>
     public CommandStatus ApplyExpectingNoChange(Command command)
@@ -590,7 +630,7 @@ internal sealed class TopicDriver
         return Apply(new SealCheckpointCommand("t", _uploadId, parts.Length, offset)).Status;
     }
 
-    public TopicPage? Read(long offset) => State.Topics.ReadPage("t", new TopicCursor(0, offset));
+    public TopicPage? ReadPage(long offset) => State.Topics.ReadPage("t", new TopicCursor(0, offset));
 
     /// <summary>All messages that are kept, each behind its offset.</summary>
     public string FormatMessages(string topic = "t") =>

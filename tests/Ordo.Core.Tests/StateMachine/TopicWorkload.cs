@@ -18,7 +18,7 @@ internal sealed class TopicWorkload(ulong seed)
     {
         if (command is PublishCommand && result.Status == CommandStatus.Ok)
         {
-            _lastOffset = result.LastValue;
+            _lastOffset = result.LastIdOrOffset;
         }
     }
 

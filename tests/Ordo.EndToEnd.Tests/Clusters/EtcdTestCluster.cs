@@ -131,7 +131,7 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
     /// <summary>
     /// Whether the log of the cluster below <c>ordo/</c> has lost its beginning: a floor was set, and no key is older.
     /// </summary>
-    public async Task<bool> IsLogTrimmedAsync()
+    public async Task<bool> IsOrdoLogTrimmedAsync()
     {
         var floor = long.Parse(
             (await RunEtcdctlAsync("get", "--print-value-only", "ordo/floor"))[0],

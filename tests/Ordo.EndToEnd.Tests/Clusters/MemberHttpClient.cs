@@ -5,21 +5,21 @@ using System.Text.Json;
 namespace Ordo.EndToEnd.Tests.Clusters;
 
 /// <summary>An answer of the REST face.</summary>
-internal sealed record MemberResponse(HttpStatusCode Status, string Body)
+internal sealed record MemberHttpResponse(HttpStatusCode StatusCode, string Body)
 {
     /// <summary>The body as JSON.</summary>
     public JsonElement Json => JsonDocument.Parse(Body).RootElement;
 
     /// <summary>The first id, of an answer that must be a success.</summary>
-    public long FirstId =>
-        Status == HttpStatusCode.OK
+    public long FirstIssuedId =>
+        StatusCode == HttpStatusCode.OK
             ? Json.GetProperty("first").GetInt64()
-            : throw new InvalidOperationException($"{(int)Status} {Body}");
+            : throw new InvalidOperationException($"{(int)StatusCode} {Body}");
 
     /// <summary>
     /// Whether the request was not done, or nobody knows whether it was: it is to be sent again with the same key.
     /// </summary>
-    public bool IsRetryable => Status is HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout;
+    public bool IsRetryable => StatusCode is HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout;
 }
 
 /// <summary>One member's REST face, over connections of its own.</summary>
@@ -46,7 +46,7 @@ internal sealed class MemberHttpClient(int id, string address) : IDisposable
     public int PeerPort => ApiPort + 2;
 
     /// <summary>Sends a request; null when the connection could not be made or broke.</summary>
-    public async Task<MemberResponse?> TrySendAsync(
+    public async Task<MemberHttpResponse?> TrySendAsync(
         HttpMethod method,
         string path,
         params (string Name, string Value)[] headers
@@ -61,7 +61,7 @@ internal sealed class MemberHttpClient(int id, string address) : IDisposable
         try
         {
             using var response = await _http.SendAsync(request);
-            return new MemberResponse(response.StatusCode, await response.Content.ReadAsStringAsync());
+            return new MemberHttpResponse(response.StatusCode, await response.Content.ReadAsStringAsync());
         }
         catch (Exception failure)
             when (failure is HttpRequestException or IOException or OperationCanceledException or SocketException)
@@ -72,7 +72,7 @@ internal sealed class MemberHttpClient(int id, string address) : IDisposable
     }
 
     /// <summary>Sends a request that must be answered.</summary>
-    public async Task<MemberResponse> SendAsync(
+    public async Task<MemberHttpResponse> SendAsync(
         HttpMethod method,
         string path,
         params (string Name, string Value)[] headers
@@ -81,7 +81,7 @@ internal sealed class MemberHttpClient(int id, string address) : IDisposable
         ?? throw new InvalidOperationException($"Member {MemberId} did not answer {method} {path}.");
 
     /// <summary>Asks for the next ids.</summary>
-    public Task<MemberResponse?> TryNextIdsAsync(string sequence, string? idempotencyKey = null, int count = 1) =>
+    public Task<MemberHttpResponse?> TryNextIdsAsync(string sequence, string? idempotencyKey = null, int count = 1) =>
         TrySendAsync(
             HttpMethod.Post,
             $"v1/sequences/{sequence}/next?count={count}",
@@ -89,7 +89,7 @@ internal sealed class MemberHttpClient(int id, string address) : IDisposable
         );
 
     /// <summary>Asks for the next ids, and must get an answer.</summary>
-    public async Task<MemberResponse> NextIdsAsync(string sequence, string? idempotencyKey = null, int count = 1) =>
+    public async Task<MemberHttpResponse> NextIdsAsync(string sequence, string? idempotencyKey = null, int count = 1) =>
         await TryNextIdsAsync(sequence, idempotencyKey, count)
         ?? throw new InvalidOperationException($"Member {MemberId} did not answer.");
 
@@ -97,7 +97,7 @@ internal sealed class MemberHttpClient(int id, string address) : IDisposable
     /// Whether it says that it is ready: it knows a leader and has caught up with what was committed.
     /// </summary>
     public async Task<bool> IsReadyAsync() =>
-        await TrySendAsync(HttpMethod.Get, "health/ready") is { Status: HttpStatusCode.OK };
+        await TrySendAsync(HttpMethod.Get, "health/ready") is { StatusCode: HttpStatusCode.OK };
 
     /// <summary>The number of the leader, as soon as one of the members says so of itself.</summary>
     public static async Task<int> WaitForLeaderAsync(IReadOnlyList<MemberHttpClient> members)
@@ -116,7 +116,7 @@ internal sealed class MemberHttpClient(int id, string address) : IDisposable
     public void Dispose() => _http.Dispose();
 
     private async Task<bool> IsLeaderAsync() =>
-        await TrySendAsync(HttpMethod.Get, "v1/cluster") is { Status: HttpStatusCode.OK } response
+        await TrySendAsync(HttpMethod.Get, "v1/cluster") is { StatusCode: HttpStatusCode.OK } response
         && response.Json.GetProperty("leader") is { ValueKind: JsonValueKind.Number } leader
         && leader.GetInt32() == MemberId;
 }

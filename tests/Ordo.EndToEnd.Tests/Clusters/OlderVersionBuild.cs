@@ -9,12 +9,12 @@ internal static class OlderVersionBuild
     /// <summary>
     /// The last commit whose members know no topics: the first feature level, and version 3 of the peer protocol.
     /// </summary>
-    private const string CommitBeforeTopics = "a55413a";
+    private const string GitCommitBeforeTopics = "a55413a";
 
     /// <summary>The program; skips the test where the repository lacks the commit.</summary>
     public static async Task<string> GetExecutableWithoutTopicsAsync()
     {
-        var folder = Path.Combine(Repository.Root, "artifacts", "earlier", CommitBeforeTopics);
+        var folder = Path.Combine(Repository.Root, "artifacts", "earlier", GitCommitBeforeTopics);
         if (!Directory.Exists(folder))
         {
             await BuildAsync(folder);
@@ -31,8 +31,8 @@ internal static class OlderVersionBuild
         using var source = new TemporaryFolder();
         var archive = source["source.tar"];
         Prerequisite.Require(
-            await TryRunProgramAsync(Repository.Root, "git", "archive", "--output", archive, CommitBeforeTopics),
-            $"a git clone that has the commit {CommitBeforeTopics} (git fetch --unshallow)"
+            await TryRunProgramAsync(Repository.Root, "git", "archive", "--output", archive, GitCommitBeforeTopics),
+            $"a git clone that has the commit {GitCommitBeforeTopics} (git fetch --unshallow)"
         );
         var stagingFolder = $"{folder}.{Environment.ProcessId}";
         Assert.True(
@@ -57,7 +57,7 @@ internal static class OlderVersionBuild
                     .. fastBuildOptions,
                 ]
             ),
-            $"The commit {CommitBeforeTopics} does not build."
+            $"The commit {GitCommitBeforeTopics} does not build."
         );
         Directory.Move(stagingFolder, folder);
     }

@@ -10,8 +10,8 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
 {
     private readonly TemporaryFolder _folder = new();
     private readonly Dictionary<int, TestProcess> _processes = [];
-    private readonly Dictionary<int, string> _executables = [];
-    private readonly List<TmpfsDisk> _disks = [];
+    private readonly Dictionary<int, string> _executablePathsByMember = [];
+    private readonly List<TmpfsDisk> _tmpfsDisks = [];
 
     private OrdoServeCluster(int members, IReadOnlyDictionary<string, int>? storage)
     {
@@ -113,7 +113,7 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
     public TmpfsDisk MountSmallDisk(int member, int mebibytes)
     {
         var disk = TmpfsDisk.MountAt(GetDataDirectory(member), mebibytes);
-        _disks.Add(disk);
+        _tmpfsDisks.Add(disk);
         return disk;
     }
 
@@ -124,13 +124,13 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
     public IReadOnlyList<string> GetErrorLines(int member) => _processes[member].ErrorLines;
 
     /// <summary>Has a member run another <c>ordo</c> from its next start on.</summary>
-    public void SetMemberExecutable(string executable, int member) => _executables[member] = executable;
+    public void SetMemberExecutable(string executable, int member) => _executablePathsByMember[member] = executable;
 
     /// <summary>Starts a member that does not run.</summary>
     public TestProcess StartMember(int id, bool bootstrap = true) =>
         _processes[id] = TestProcess.Start(
             _folder.Path,
-            _executables.GetValueOrDefault(id, Repository.OrdoExecutable),
+            _executablePathsByMember.GetValueOrDefault(id, Repository.OrdoExecutable),
             [
                 "serve",
                 "--config",
@@ -188,7 +188,7 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
             member.Dispose();
         }
 
-        _disks.ForEach(disk => disk.Dispose());
+        _tmpfsDisks.ForEach(disk => disk.Dispose());
         _folder.Dispose();
     }
 }

@@ -6,7 +6,7 @@ namespace Ordo.EndToEnd.Tests.Clusters;
 internal sealed class OrdoUpCluster : IAsyncDisposable
 {
     private readonly TemporaryFolder _folder = new();
-    private readonly string[] _upArguments;
+    private readonly string[] _ordoUpArguments;
     private readonly int _basePort;
     private readonly int _memberCount;
 
@@ -14,27 +14,27 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
     {
         _memberCount = members;
         _basePort = MemberPorts.AllocateBasePort(members);
-        _upArguments = options;
+        _ordoUpArguments = options;
         MemberClients =
         [
             .. Enumerable
                 .Range(1, members)
                 .Select(id => new MemberHttpClient(id, $"127.0.0.1:{_basePort + (10 * id)}")),
         ];
-        UpProcess = StartUpProcess();
+        OrdoUpProcess = StartOrdoUpProcess();
     }
 
     /// <summary>The members, by number.</summary>
     public IReadOnlyList<MemberHttpClient> MemberClients { get; }
 
     /// <summary>The process of <c>ordo up</c> itself.</summary>
-    public TestProcess UpProcess { get; private set; }
+    public TestProcess OrdoUpProcess { get; private set; }
 
     /// <summary>The folder in which <c>ordo-data</c> is.</summary>
     public string Folder => _folder.Path;
 
     /// <summary>What tells the client verbs where this cluster is.</summary>
-    public IReadOnlyDictionary<string, string> ClientEnvironment =>
+    public IReadOnlyDictionary<string, string> ClientEnvironmentVariables =>
         new Dictionary<string, string>
         {
             ["ORDO_SERVER"] = string.Join(',', MemberClients.Select(member => member.Address)),
@@ -52,8 +52,8 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
             }
             catch
             {
-                await cluster.StopAndDeleteAsync(waitForPorts: !cluster.UpProcess.ExitCodeTask.IsCompleted);
-                cluster.UpProcess.ThrowIfPortInUse();
+                await cluster.StopAndDeleteAsync(waitForPorts: !cluster.OrdoUpProcess.ExitCodeTask.IsCompleted);
+                cluster.OrdoUpProcess.ThrowIfPortInUse();
                 throw;
             }
         });
@@ -66,8 +66,8 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
     /// </summary>
     public async Task RestartAsync(params IReadOnlyList<int> membersToAwait)
     {
-        await UpProcess.DisposeAsync();
-        UpProcess = StartUpProcess();
+        await OrdoUpProcess.DisposeAsync();
+        OrdoUpProcess = StartOrdoUpProcess();
         if (membersToAwait.Count == 0)
         {
             await WaitUntilReadyAsync();
@@ -89,7 +89,7 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
 
     /// <summary>Runs a client verb with some input.</summary>
     public Task<ProcessResult> RunOrdoWithInputAsync(string input, params IReadOnlyList<string> arguments) =>
-        TestProcess.RunAsync(Folder, Repository.OrdoExecutable, arguments, ClientEnvironment, input);
+        TestProcess.RunAsync(Folder, Repository.OrdoExecutable, arguments, ClientEnvironmentVariables, input);
 
     /// <summary>The number of the leader, as soon as one says so of itself.</summary>
     public Task<int> WaitForLeaderAsync() => MemberHttpClient.WaitForLeaderAsync(MemberClients);
@@ -136,7 +136,7 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
     /// <summary>Waits until all members are ready.</summary>
     public async Task WaitUntilReadyAsync()
     {
-        await UpProcess.WaitForOutputLineAsync(line => line.Contains("\"ready\"", StringComparison.Ordinal));
+        await OrdoUpProcess.WaitForOutputLineAsync(line => line.Contains("\"ready\"", StringComparison.Ordinal));
 
         // If a member starts slowly, `up` reports readiness as soon as there is a quorum.
         foreach (var member in MemberClients)
@@ -154,7 +154,7 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
     private async ValueTask StopAndDeleteAsync(bool waitForPorts)
     {
         // The members end when `up` ends, and they hold their ports and files until then.
-        await UpProcess.DisposeAsync();
+        await OrdoUpProcess.DisposeAsync();
         if (waitForPorts)
         {
             await Eventually.TrueAsync("the end of all members", () => MemberPorts.AreFree(_basePort, _memberCount));
@@ -168,12 +168,12 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
         _folder.Dispose();
     }
 
-    private TestProcess StartUpProcess() =>
+    private TestProcess StartOrdoUpProcess() =>
         TestProcess.StartOrdo(
             _folder.Path,
-            ["up", "--json", "--members", $"{_memberCount}", "--base-port", $"{_basePort}", .. _upArguments]
+            ["up", "--json", "--members", $"{_memberCount}", "--base-port", $"{_basePort}", .. _ordoUpArguments]
         );
 
     private IEnumerable<JsonElement> ReadJsonOutputEvents() =>
-        UpProcess.OutputLines.Select(line => JsonDocument.Parse(line).RootElement);
+        OrdoUpProcess.OutputLines.Select(line => JsonDocument.Parse(line).RootElement);
 }

@@ -6,7 +6,7 @@ namespace Ordo.EndToEnd.Tests.Docs;
 public sealed class ClientProgramsFixture : IDisposable
 {
     /// <summary>Succeeds where a language's program can be run; the others need what these tests have anyway.</summary>
-    private static readonly Dictionary<string, string> PrerequisiteChecks = new()
+    private static readonly Dictionary<string, string> PrerequisiteCommandsByLanguage = new()
     {
         ["Python"] = "python3 -c 'import grpc, google.protobuf, grpc_tools'",
         ["Node"] = $"command -v node && test -d {GrpcJs.ModulesDirectory}/@grpc/grpc-js",
@@ -17,7 +17,7 @@ public sealed class ClientProgramsFixture : IDisposable
     };
 
     /// <summary>What the distribution installs comes before what somebody put in front of it.</summary>
-    private static readonly string SearchPath = $"/usr/bin:{Environment.GetEnvironmentVariable("PATH")}";
+    private static readonly string ExecutableSearchPath = $"/usr/bin:{Environment.GetEnvironmentVariable("PATH")}";
 
     private readonly Dictionary<string, TemporaryFolder> _buildFolders = [];
 
@@ -33,7 +33,7 @@ public sealed class ClientProgramsFixture : IDisposable
 
         var folder = new TemporaryFolder();
         if (
-            PrerequisiteChecks.TryGetValue(section.Language.Split(' ')[^1], out var check)
+            PrerequisiteCommandsByLanguage.TryGetValue(section.Language.Split(' ')[^1], out var check)
             && (await RunCommandAsync(folder.Path, check)).ExitCode != 0
         )
         {
@@ -48,7 +48,7 @@ public sealed class ClientProgramsFixture : IDisposable
             File.Copy(Path.Combine(Repository.Root, "docs", file), Path.Combine(folder.Path, Path.GetFileName(file)));
         }
 
-        foreach (var command in section.Commands.SkipLast(1))
+        foreach (var command in section.ShellCommands.SkipLast(1))
         {
             if (command == "npm install")
             {
@@ -69,7 +69,7 @@ public sealed class ClientProgramsFixture : IDisposable
     /// </summary>
     internal TestProcess StartProgram(ClientsDocPage.LanguageSection section, string servers, string argument = "")
     {
-        var command = section.Commands[^1];
+        var command = section.ShellCommands[^1];
         var folder = _buildFolders[section.Language].Path;
         if (command.StartsWith("dotnet run", StringComparison.Ordinal))
         {
@@ -99,7 +99,7 @@ public sealed class ClientProgramsFixture : IDisposable
             folder,
             "/bin/bash",
             ["-c", command],
-            new Dictionary<string, string> { ["PATH"] = SearchPath, ["ORDO_SERVER"] = servers }
+            new Dictionary<string, string> { ["PATH"] = ExecutableSearchPath, ["ORDO_SERVER"] = servers }
         );
 
     private static async Task<ProcessResult> RunCommandAsync(string folder, string command)

@@ -12,7 +12,7 @@ internal static partial class ClientsDocPage
 
     /// <summary>The languages that have a program for ids.</summary>
     public static IReadOnlyList<LanguageSection> SequenceExampleSections { get; } =
-    [.. ParseSections().Where(section => section.Commands.Count > 0 && !IsTopicSection(section))];
+    [.. ParseSections().Where(section => section.ShellCommands.Count > 0 && !IsTopicSection(section))];
 
     /// <summary>The programs for messages.</summary>
     public static IReadOnlyList<LanguageSection> TopicExampleSections { get; } =
@@ -84,13 +84,13 @@ internal static partial class ClientsDocPage
     /// <param name="Language">Its name, which is the title of the section.</param>
     /// <param name="SourceFiles">The files shown, named from docs.</param>
     /// <param name="DebianPackages">The packages of Debian it needs.</param>
-    /// <param name="Commands">What a reader types; the last one runs the program.</param>
+    /// <param name="ShellCommands">What a reader types; the last one runs the program.</param>
     /// <param name="ExpectedOutput">What that prints, with a new cluster.</param>
     internal sealed record LanguageSection(
         string Language,
         IReadOnlyList<string> SourceFiles,
         IReadOnlyList<string> DebianPackages,
-        IReadOnlyList<string> Commands,
+        IReadOnlyList<string> ShellCommands,
         IReadOnlyList<string> ExpectedOutput
     );
 }

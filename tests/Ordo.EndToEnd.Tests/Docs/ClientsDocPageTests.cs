@@ -78,7 +78,7 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
         var section = await BuildProgramAsync(language);
         await using var cluster = await OrdoUpCluster.StartAsync();
 
-        await using var program = programs.StartProgram(section, cluster.ClientEnvironment["ORDO_SERVER"]);
+        await using var program = programs.StartProgram(section, cluster.ClientEnvironmentVariables["ORDO_SERVER"]);
         var result = await program.WaitForResultAsync();
 
         Assert.Equal(section.ExpectedOutput, result.AssertSuccess());

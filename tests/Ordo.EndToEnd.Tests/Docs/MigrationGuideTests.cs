@@ -185,7 +185,7 @@ public sealed partial class MigrationGuideTests
         ];
 
     /// <summary>What a page types behind a prompt of the old system, and what that then shows.</summary>
-    private static (string Command, string ReadExample) ReadExample(string page, string prompt)
+    private static (string Command, string ExpectedOutput) ReadExample(string page, string prompt)
     {
         var block = ReadPage(page).Split("```\n").Single(part => part.StartsWith(prompt, StringComparison.Ordinal));
         var lines = block.TrimEnd('\n').Split('\n');

@@ -6,10 +6,10 @@ namespace Ordo.EndToEnd.Tests.Docs;
 /// </summary>
 internal sealed class PostgresServer : IAsyncDisposable
 {
-    private const string User = "postgres";
+    private const string UserName = "postgres";
 
     private readonly TemporaryFolder _folder = new();
-    private TestProcess? _server;
+    private TestProcess? _serverProcess;
 
     private PostgresServer() { }
 
@@ -46,7 +46,7 @@ internal sealed class PostgresServer : IAsyncDisposable
         var result = await TestProcess.RunAsync(
             _folder.Path,
             Path.Combine(BinDirectory!, "psql"),
-            ["-h", _folder.Path, "-U", User, "-Atqc", statement, "postgres"]
+            ["-h", _folder.Path, "-U", UserName, "-Atqc", statement, "postgres"]
         );
         return string.Join('\n', result.ExitCode == 0 ? result.OutputLines : result.ErrorLines);
     }
@@ -54,11 +54,11 @@ internal sealed class PostgresServer : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        if (_server is not null)
+        if (_serverProcess is not null)
         {
-            UnixProcess.Terminate(_server.Id); // It clears away what it shares with its processes.
-            await _server.ExitCodeTask.WaitAsync(Eventually.DefaultTimeout, CancellationToken.None);
-            await _server.DisposeAsync();
+            UnixProcess.Terminate(_serverProcess.ProcessId); // It clears away what it shares with its processes.
+            await _serverProcess.ExitCodeTask.WaitAsync(Eventually.DefaultTimeout, CancellationToken.None);
+            await _serverProcess.DisposeAsync();
         }
 
         _folder.Dispose();
@@ -66,14 +66,14 @@ internal sealed class PostgresServer : IAsyncDisposable
 
     private static string[] WrapAsPostgresUser(params string[] command) =>
         Environment.IsPrivilegedProcess
-            ? ["setpriv", "--reuid", User, "--regid", User, "--clear-groups", .. command]
+            ? ["setpriv", "--reuid", UserName, "--regid", UserName, "--clear-groups", .. command]
             : command;
 
     private async Task StartServerAsync()
     {
         if (Environment.IsPrivilegedProcess)
         {
-            (await TestProcess.RunAsync("/", "/bin/chown", [User, _folder.Path])).AssertSuccess();
+            (await TestProcess.RunAsync("/", "/bin/chown", [UserName, _folder.Path])).AssertSuccess();
         }
 
         var data = Path.Combine(_folder.Path, "data");
@@ -86,14 +86,14 @@ internal sealed class PostgresServer : IAsyncDisposable
                     "-D",
                     data,
                     "-U",
-                    User,
+                    UserName,
                     "-A",
                     "trust",
                     "--no-sync"
                 )
             )
         ).AssertSuccess();
-        _server = TestProcess.Start(
+        _serverProcess = TestProcess.Start(
             "/",
             "/usr/bin/env",
             WrapAsPostgresUser(
@@ -107,8 +107,8 @@ internal sealed class PostgresServer : IAsyncDisposable
             )
         );
         await Eventually.TrueAsync("PostgreSQL answers", async () =>
-            _server.ExitCodeTask.IsCompleted || await QueryAsync("SELECT 1") == "1"
+            _serverProcess.ExitCodeTask.IsCompleted || await QueryAsync("SELECT 1") == "1"
         );
-        Assert.False(_server.ExitCodeTask.IsCompleted, string.Join(" | ", _server.ErrorLines));
+        Assert.False(_serverProcess.ExitCodeTask.IsCompleted, string.Join(" | ", _serverProcess.ErrorLines));
     }
 }

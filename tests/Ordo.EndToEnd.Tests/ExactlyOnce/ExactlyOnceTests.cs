@@ -117,14 +117,17 @@ public sealed class ExactlyOnceTests
                 requests.SendWithRetriesAsync(firstMember, 2, headers),
                 requests.SendWithRetriesAsync(secondMember, 2, headers)
             );
-            Assert.Equal([(round * 2) + 1, (round * 2) + 1], responses.Select(response => response.FirstId));
+            Assert.Equal([(round * 2) + 1, (round * 2) + 1], responses.Select(response => response.FirstIssuedId));
         }
 
-        Assert.Equal((rounds * 2) + 1, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).FirstId);
+        Assert.Equal((rounds * 2) + 1, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).FirstIssuedId);
     }
 
     private static async Task AssertNoExtraIdsIssuedAsync(OrdoServeCluster cluster, RequestReplayer requests) =>
-        Assert.Equal(requests.IssuedIdCount + 1, (await cluster.GetMemberClient(2).NextIdsAsync(SequenceName)).FirstId);
+        Assert.Equal(
+            requests.IssuedIdCount + 1,
+            (await cluster.GetMemberClient(2).NextIdsAsync(SequenceName)).FirstIssuedId
+        );
 
     private static string GetFirstSegmentPath(OrdoServeCluster cluster, int member) =>
         Path.Combine(cluster.GetDataDirectory(member), "wal-0000000000000001.log");

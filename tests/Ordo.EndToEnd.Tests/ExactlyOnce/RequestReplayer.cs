@@ -5,12 +5,12 @@ namespace Ordo.EndToEnd.Tests.ExactlyOnce;
 
 /// <summary>A request that can be told from all others, and the ids it got first.</summary>
 /// <param name="Headers">Its key, or its session and number.</param>
-/// <param name="FirstId">The first id it got.</param>
+/// <param name="FirstIssuedId">The first id it got.</param>
 /// <param name="IdCount">How many ids it asks for.</param>
-internal sealed record RecordedRequest((string Name, string Value)[] Headers, long FirstId, int IdCount);
+internal sealed record RecordedRequest((string Name, string Value)[] Headers, long FirstIssuedId, int IdCount);
 
 /// <summary>Sends requests with keys and with session numbers, and sends them all again to every member.</summary>
-internal sealed class RequestReplayer(string sequence, long session)
+internal sealed class RequestReplayer(string sequence, long sessionId)
 {
     private readonly List<RecordedRequest> _requests = [];
 
@@ -24,7 +24,7 @@ internal sealed class RequestReplayer(string sequence, long session)
     public static async Task<RequestReplayer> OpenSessionAsync(MemberHttpClient member, string sequence)
     {
         var response = await member.SendAsync(HttpMethod.Post, "v1/sessions");
-        Assert.Equal(HttpStatusCode.Created, response.Status);
+        Assert.Equal(HttpStatusCode.Created, response.StatusCode);
         return new RequestReplayer(sequence, response.Json.GetProperty("session").GetInt64());
     }
 
@@ -46,7 +46,7 @@ internal sealed class RequestReplayer(string sequence, long session)
 
     /// <summary>Headers with the session's next number.</summary>
     public (string, string)[] CreateSessionHeaders() =>
-        [("Ordo-Session", $"{session}"), ("Ordo-Request", $"{_nextRequestNumber++}"), ("Ordo-Lowest-Awaited", "1")];
+        [("Ordo-Session", $"{sessionId}"), ("Ordo-Request", $"{_nextRequestNumber++}"), ("Ordo-Lowest-Awaited", "1")];
 
     /// <summary>Sends every request again to some members; each must give the ids it gave first.</summary>
     public async Task AssertRetriesReturnSameIdsAsync(IEnumerable<MemberHttpClient> members)
@@ -57,11 +57,11 @@ internal sealed class RequestReplayer(string sequence, long session)
             {
                 var response = await SendWithRetriesAsync(member, request.IdCount, request.Headers);
                 Assert.True(
-                    response.Status == HttpStatusCode.OK,
+                    response.StatusCode == HttpStatusCode.OK,
                     $"Member {member.MemberId}, {string.Join(", ", request.Headers)}: {response.Body}"
                 );
-                Assert.Equal(request.FirstId, response.FirstId);
-                Assert.Equal(request.FirstId + request.IdCount - 1, response.Json.GetProperty("last").GetInt64());
+                Assert.Equal(request.FirstIssuedId, response.FirstIssuedId);
+                Assert.Equal(request.FirstIssuedId + request.IdCount - 1, response.Json.GetProperty("last").GetInt64());
             }
         }
     }
@@ -70,13 +70,13 @@ internal sealed class RequestReplayer(string sequence, long session)
     /// Requests IDs from a member. Like a real client, it repeats the request with the same headers while the cluster
     /// is unavailable or the outcome is unknown.
     /// </summary>
-    public async Task<MemberResponse> SendWithRetriesAsync(
+    public async Task<MemberHttpResponse> SendWithRetriesAsync(
         MemberHttpClient member,
         int count,
         (string, string)[] headers
     )
     {
-        MemberResponse? response = null;
+        MemberHttpResponse? response = null;
         await Eventually.TrueAsync(
             () => $"a final response from member {member.MemberId}, not {response}",
             async () =>
@@ -100,13 +100,13 @@ internal sealed class RequestReplayer(string sequence, long session)
             foreach (var request in _requests.Where(request => request.Headers.Length == 1))
             {
                 var response = await SendWithRetriesAsync(member, request.IdCount + 1, request.Headers);
-                Assert.Equal(HttpStatusCode.UnprocessableEntity, response.Status);
+                Assert.Equal(HttpStatusCode.UnprocessableEntity, response.StatusCode);
             }
         }
     }
 
     private async Task SendNewRequestsAsync(MemberHttpClient member, int count, (string, string)[] headers) =>
         _requests.Add(
-            new RecordedRequest(headers, (await SendWithRetriesAsync(member, count, headers)).FirstId, count)
+            new RecordedRequest(headers, (await SendWithRetriesAsync(member, count, headers)).FirstIssuedId, count)
         );
 }

@@ -6,7 +6,7 @@ namespace Ordo.EndToEnd.Tests.Failover;
 internal sealed class CallHistory(IReadOnlyList<CallRecord> calls)
 {
     /// <summary>How many ids were given.</summary>
-    public int Count => calls.Count;
+    public int CallCount => calls.Count;
 
     /// <summary>The calls that took longest.</summary>
     public TimeSpan MaxLatency => calls.Max(GetLatency);
@@ -15,7 +15,7 @@ internal sealed class CallHistory(IReadOnlyList<CallRecord> calls)
     public TimeSpan MedianLatency => calls.Select(GetLatency).Order().ElementAt(calls.Count / 2);
 
     /// <summary>How many calls had to ask again.</summary>
-    public int RetriedCount => calls.Count(call => call.Retries > 0);
+    public int RetriedCallCount => calls.Count(call => call.Retries > 0);
 
     /// <summary>Every id from 1 to the last is there, once.</summary>
     public void AssertGapFree()
@@ -23,7 +23,7 @@ internal sealed class CallHistory(IReadOnlyList<CallRecord> calls)
         var expected = 1L;
         foreach (var id in calls.Select(call => call.IssuedId).Order())
         {
-            Assert.True(id == expected, $"After {expected - 1} comes {id} of {Count}.");
+            Assert.True(id == expected, $"After {expected - 1} comes {id} of {CallCount}.");
             expected++;
         }
     }

@@ -17,7 +17,7 @@ public sealed class FailoverTests
     /// </summary>
     private static readonly TimeSpan MaxFailoverTime = TimeSpan.FromSeconds(30);
 
-    private static readonly TimeSpan KillInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LeaderKillInterval = TimeSpan.FromSeconds(1);
 
     [Fact]
     public async Task IDs_stay_consecutive_across_leader_kills_and_a_full_cluster_crash()
@@ -27,7 +27,7 @@ public sealed class FailoverTests
         var startedAt = Stopwatch.GetTimestamp();
         var callers = Enumerable
             .Range(0, cluster.MemberClients.Count * CallersPerMember)
-            .Select(number => HttpCallerFactory.Create(number, cluster.MemberClients, SequenceName))
+            .Select(number => HttpLoadCallerFactory.Create(number, cluster.MemberClients, SequenceName))
             .ToList();
         var (history, kills) = await RunLoadWhileKillingLeadersAsync(cluster, callers, killCount, idCount);
         var elapsed = Stopwatch.GetElapsedTime(startedAt);
@@ -36,7 +36,7 @@ public sealed class FailoverTests
         history.AssertGapFree();
         history.AssertRealTimeOrder();
         var next = await CrashAndRestartAllAsync(cluster);
-        Assert.Equal(history.Count + 1, next);
+        Assert.Equal(history.CallCount + 1, next);
 
         var failoverTimes = kills
             .Select(kill => history.GetFailoverTime(kill.KilledAt, kill.ExitedAt))
@@ -49,11 +49,11 @@ public sealed class FailoverTests
         MeasurementLog.Write(
             "failover-http.txt",
             [
-                $"failover: {history.Count} ids, {killCount} leader kills, {3 * CallersPerMember} callers on 3 members, {elapsed.TotalSeconds:0} s",
-                $"failover: every id 1 to {history.Count} once, in real-time order; after a kill of all members the next id is {next}",
+                $"failover: {history.CallCount} ids, {killCount} leader kills, {3 * CallersPerMember} callers on 3 members, {elapsed.TotalSeconds:0} s",
+                $"failover: every id 1 to {history.CallCount} once, in real-time order; after a kill of all members the next id is {next}",
                 $"failover: gap until the next id: median {median:0} ms, worst {worst:0} ms (bars: 500 ms, 1000 ms)",
                 $"failover: calls: median {history.MedianLatency.TotalMilliseconds:0.0} ms, longest {history.MaxLatency.TotalMilliseconds:0} ms, "
-                    + $"{history.RetriedCount} had to ask again",
+                    + $"{history.RetriedCallCount} had to ask again",
             ]
         );
         Assert.True(failoverTimes[^1] < MaxFailoverTime, $"The longest gap was {failoverTimes[^1]}.");
@@ -85,7 +85,7 @@ public sealed class FailoverTests
         MeasurementLog.Write(
             "failover-client.txt",
             [
-                $"client library: {history.Count} ids, {killCount} leader kills, {ClientLibraryCallerCount} callers over 3 clients: each id once, in real-time order, no call failed",
+                $"client library: {history.CallCount} ids, {killCount} leader kills, {ClientLibraryCallerCount} callers over 3 clients: each id once, in real-time order, no call failed",
                 $"client library: gap until the next id: median {failoverTimes[failoverTimes.Count / 2].TotalMilliseconds:0} ms, worst {failoverTimes[^1].TotalMilliseconds:0} ms; "
                     + $"calls: median {history.MedianLatency.TotalMilliseconds:0.0} ms, longest {history.MaxLatency.TotalMilliseconds:0} ms",
             ]
@@ -150,11 +150,11 @@ public sealed class FailoverTests
         {
             while (kills.Count < killCount)
             {
-                await WaitWhileLoadRunsAsync(callers, KillInterval);
-                kills.Add(await KillLeaderAsync(cluster));
+                await WaitWhileLoadRunsAsync(callers, LeaderKillInterval);
+                kills.Add(await KillAndRestartLeaderAsync(cluster));
             }
 
-            await WaitWhileLoadRunsAsync(callers, KillInterval);
+            await WaitWhileLoadRunsAsync(callers, LeaderKillInterval);
             await Eventually.TrueAsync(
                 $"{idCount} ids",
                 () => callers.Sum(caller => caller.CompletedCallCount) >= idCount,
@@ -167,11 +167,11 @@ public sealed class FailoverTests
         }
 
         await Task.WhenAll(callerTasks);
-        return (new CallHistory([.. callers.SelectMany(caller => caller.Calls)]), kills);
+        return (new CallHistory([.. callers.SelectMany(caller => caller.CompletedCalls)]), kills);
     }
 
     /// <summary>Kills the leader, and returns when it has been started again and has caught up.</summary>
-    private static async Task<LeaderKill> KillLeaderAsync(OrdoUpCluster cluster)
+    private static async Task<LeaderKill> KillAndRestartLeaderAsync(OrdoUpCluster cluster)
     {
         var leader = await cluster.WaitForLeaderAsync();
         var process = cluster.GetMemberProcessId(leader);
@@ -189,19 +189,19 @@ public sealed class FailoverTests
     {
         var deadline = Stopwatch.GetTimestamp() + (long)(duration.TotalSeconds * Stopwatch.Frequency);
         return Eventually.TrueAsync($"callers go on for {duration}", () =>
-            callers.Exists(caller => caller.LastCallStartedAt > deadline)
+            callers.Exists(caller => caller.LastCompletedCallStartedAt > deadline)
         );
     }
 
     private static async Task<long> CrashAndRestartAllAsync(OrdoUpCluster cluster)
     {
         var processes = cluster.MemberClients.Select(member => cluster.GetMemberProcessId(member.MemberId)).ToList();
-        UnixProcess.Suspend(cluster.UpProcess.Id); // While it is stopped, it neither restarts nor reaps its members.
+        UnixProcess.Suspend(cluster.OrdoUpProcess.ProcessId); // While it is stopped, it neither restarts nor reaps its members.
         processes.ForEach(UnixProcess.Kill);
-        UnixProcess.Kill(cluster.UpProcess.Id);
+        UnixProcess.Kill(cluster.OrdoUpProcess.ProcessId);
         await Eventually.TrueAsync("all ports are free", () => MemberPorts.AreFree(cluster.MemberClients));
         await cluster.RestartAsync();
-        return (await cluster.GetMemberClient(2).NextIdsAsync(SequenceName)).FirstId;
+        return (await cluster.GetMemberClient(2).NextIdsAsync(SequenceName)).FirstIssuedId;
     }
 
     /// <summary>
@@ -215,17 +215,17 @@ public sealed class FailoverTests
     )
     {
         var killLines = kills.Select(kill =>
-            $"{kill.WallClockTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'} member {kill.KilledMember} is killed: "
+            $"{kill.WallClockTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'} member {kill.KilledMemberId} is killed: "
             + $"{history.GetFailoverTime(kill.KilledAt, kill.ExitedAt).TotalMilliseconds:0} ms to the next id"
         );
-        var lines = cluster.UpProcess.ErrorLines.Concat(killLines).Order(StringComparer.Ordinal);
+        var lines = cluster.OrdoUpProcess.ErrorLines.Concat(killLines).Order(StringComparer.Ordinal);
         File.WriteAllLines(Path.Combine(Repository.Root, "artifacts", name), lines);
     }
 
     /// <summary>One kill of a leader.</summary>
-    /// <param name="KilledMember">The member.</param>
+    /// <param name="KilledMemberId">The member.</param>
     /// <param name="KilledAt">When, in ticks of the stopwatch.</param>
     /// <param name="ExitedAt">When its process was seen to be gone: calls that began later were not served by it.</param>
     /// <param name="WallClockTime">When, by the clock that the members' logs show.</param>
-    private sealed record LeaderKill(int KilledMember, long KilledAt, long ExitedAt, DateTimeOffset WallClockTime);
+    private sealed record LeaderKill(int KilledMemberId, long KilledAt, long ExitedAt, DateTimeOffset WallClockTime);
 }

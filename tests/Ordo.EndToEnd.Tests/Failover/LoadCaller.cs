@@ -15,9 +15,9 @@ internal readonly record struct CallRecord(long IssuedId, long StartedAt, long C
 /// </summary>
 internal sealed class LoadCaller(Func<int, Task<(long IssuedId, int Retries)>> requestNextId)
 {
-    private readonly List<CallRecord> _calls = [];
+    private readonly List<CallRecord> _completedCalls = [];
     private readonly Lock _lock = new();
-    private long _lastCallStartedAt;
+    private long _lastCompletedCallStartedAt;
 
     /// <summary>How many ids it has.</summary>
     public int CompletedCallCount
@@ -26,22 +26,22 @@ internal sealed class LoadCaller(Func<int, Task<(long IssuedId, int Retries)>> r
         {
             lock (_lock)
             {
-                return _calls.Count;
+                return _completedCalls.Count;
             }
         }
     }
 
     /// <summary>When the newest call began that has its id.</summary>
-    public long LastCallStartedAt => Volatile.Read(ref _lastCallStartedAt);
+    public long LastCompletedCallStartedAt => Volatile.Read(ref _lastCompletedCallStartedAt);
 
     /// <summary>All ids so far, in the order it got them.</summary>
-    public IReadOnlyList<CallRecord> Calls
+    public IReadOnlyList<CallRecord> CompletedCalls
     {
         get
         {
             lock (_lock)
             {
-                return [.. _calls];
+                return [.. _completedCalls];
             }
         }
     }
@@ -56,10 +56,10 @@ internal sealed class LoadCaller(Func<int, Task<(long IssuedId, int Retries)>> r
             var call = new CallRecord(id, startedAt, Stopwatch.GetTimestamp(), retries);
             lock (_lock)
             {
-                _calls.Add(call);
+                _completedCalls.Add(call);
             }
 
-            Volatile.Write(ref _lastCallStartedAt, call.StartedAt);
+            Volatile.Write(ref _lastCompletedCallStartedAt, call.StartedAt);
         }
     }
 }

@@ -47,8 +47,8 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
         await leader.ClickAsync();
         await page.GetByRole(AriaRole.Button, new() { Name = "Kill the process" }).ClickAsync();
         await Expect(page.Locator("#members .leader")).Not.ToHaveAttributeAsync("aria-label", killed!);
-        var before = await GetLastOrderIdAsync(page);
-        await Eventually.TrueAsync("ids go on", async () => await GetLastOrderIdAsync(page) > before + 100);
+        var before = await GetLastIdOfOrdersSequenceAsync(page);
+        await Eventually.TrueAsync("ids go on", async () => await GetLastIdOfOrdersSequenceAsync(page) > before + 100);
         await page.GetByRole(AriaRole.Button, new() { Name = "Pause" }).ClickAsync();
         await Expect(page.Locator("#invariants .violated")).ToHaveCountAsync(0);
         await AssertUrlReproducesStateAsync(page);
@@ -120,7 +120,7 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
     {
         var (page, browserErrors) = await OpenLabPageAsync($"{InitialUrlFragment}&at=2");
         await Expect(page.Locator("#diagram")).ToBeVisibleAsync();
-        var (from, to) = (await GetMemberCenterAsync(page, 1), await GetMemberCenterAsync(page, 3));
+        var (from, to) = (await GetMemberScreenPositionAsync(page, 1), await GetMemberScreenPositionAsync(page, 3));
         await page.Mouse.MoveAsync(from.X, from.Y);
         await page.Mouse.DownAsync();
         await page.Mouse.MoveAsync(to.X, to.Y);
@@ -185,15 +185,15 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
         return (page, browserErrors);
     }
 
-    private static async Task<(float X, float Y)> GetMemberCenterAsync(IPage page, int member)
+    private static async Task<(float X, float Y)> GetMemberScreenPositionAsync(IPage page, int member)
     {
         var box = (await page.Locator("#members circle").Nth(member - 1).BoundingBoxAsync())!;
         return (box.X + (box.Width / 2), box.Y + (box.Height / 2));
     }
 
-    private static async Task<int> GetLastOrderIdAsync(IPage page) =>
+    private static async Task<int> GetLastIdOfOrdersSequenceAsync(IPage page) =>
         int.Parse(
-            OrderIdRegex().Match(await page.Locator("#last-ids").InnerTextAsync()).Groups["id"].Value,
+            OrdersSequenceIdRegex().Match(await page.Locator("#last-ids").InnerTextAsync()).Groups["id"].Value,
             CultureInfo.InvariantCulture
         );
 
@@ -201,5 +201,5 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
         double.Parse((await page.Locator("#now").InnerTextAsync()).Split(' ')[0], CultureInfo.InvariantCulture);
 
     [GeneratedRegex("orders (?<id>[0-9]+)", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 60_000)]
-    private static partial Regex OrderIdRegex();
+    private static partial Regex OrdersSequenceIdRegex();
 }

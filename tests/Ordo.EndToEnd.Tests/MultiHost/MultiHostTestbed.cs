@@ -23,7 +23,7 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
 
     private readonly TemporaryFolder _hostRootDirectories = new();
     private readonly string _cgroupPath;
-    private readonly TestProcess _supervisor;
+    private readonly TestProcess _supervisorProcess;
 
     private MultiHostTestbed(string cgroupRoot, int count)
     {
@@ -45,7 +45,7 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
         string[] unshareOptions = ["--fork", "--kill-child", "--pid", "--net", "--mount"];
         var script = Path.Combine(Repository.Root, "tests", "Ordo.EndToEnd.Tests", "MultiHost", "hosts.sh");
         var runtime = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "../../.."));
-        _supervisor = TestProcess.Start(
+        _supervisorProcess = TestProcess.Start(
             "/",
             "/usr/bin/unshare",
             [
@@ -88,16 +88,16 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
         foreach (var host in Enumerable.Range(1, count))
         {
             await Eventually.TrueAsync($"machine {host} has started", async () =>
-                testbed._supervisor.ExitCodeTask.IsCompleted
+                testbed._supervisorProcess.ExitCodeTask.IsCompleted
                 || (
-                    testbed.FindInitProcess(host) is not null
+                    testbed.FindInitProcessId(host) is not null
                     && (await testbed.RunShellAsync(host, "systemctl is-system-running")).OutputLines
                         is ["running" or "degraded"]
                 )
             );
             Assert.False(
-                testbed._supervisor.ExitCodeTask.IsCompleted,
-                string.Join('\n', testbed._supervisor.ErrorLines)
+                testbed._supervisorProcess.ExitCodeTask.IsCompleted,
+                string.Join('\n', testbed._supervisorProcess.ErrorLines)
             );
         }
 
@@ -114,14 +114,14 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
         return TestProcess.RunAsync(
             "/",
             "/usr/bin/nsenter",
-            ["--target", $"{FindInitProcess(host)}", "--all", .. cleanEnvironment, "/bin/sh", "-ec", $"cd\n{script}"]
+            ["--target", $"{FindInitProcessId(host)}", "--all", .. cleanEnvironment, "/bin/sh", "-ec", $"cd\n{script}"]
         );
     }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _supervisor.DisposeAsync();
+        await _supervisorProcess.DisposeAsync();
         await Eventually.TrueAsync("all processes of the machines are gone", () =>
             File.ReadAllText(Path.Combine(_cgroupPath, "cgroup.events"))
                 .Contains("populated 0", StringComparison.Ordinal)
@@ -140,9 +140,9 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
     }
 
     /// <summary>Its first process; null before it is there.</summary>
-    private int? FindInitProcess(int host) =>
+    private int? FindInitProcessId(int host) =>
         UnixProcess
-            .GetDescendants(_supervisor.Id)
+            .GetDescendantProcessIds(_supervisorProcess.ProcessId)
             .Cast<int?>()
             .FirstOrDefault(process =>
                 UnixProcess.GetCommandLine(process!.Value).StartsWith($"host-{host} ", StringComparison.Ordinal)

@@ -9,7 +9,7 @@ namespace Ordo.Samples.Tests;
 public sealed class NuGetPackageTests : IDisposable
 {
     /// <summary>A version that no machine has among its packages.</summary>
-    private static readonly string Version = $"0.0.0-test.{Environment.ProcessId}";
+    private static readonly string PackageVersion = $"0.0.0-test.{Environment.ProcessId}";
 
     private readonly TemporaryFolder _folder = new();
 
@@ -90,7 +90,7 @@ public sealed class NuGetPackageTests : IDisposable
         [
             "-p:NoBuild=true",
             $"-p:Configuration={Repository.BuildConfiguration}",
-            $"-p:PackageVersion={Version}",
+            $"-p:PackageVersion={PackageVersion}",
             $"-p:PackageOutputPath={_folder["packages"]}",
         ];
         await RunDotnetAsync(
@@ -115,7 +115,7 @@ public sealed class NuGetPackageTests : IDisposable
             $"""
             <Project Sdk="Microsoft.NET.Sdk.Web">
               <ItemGroup>
-                <PackageReference Include="{package}" VersionOverride="{Version}" />
+                <PackageReference Include="{package}" VersionOverride="{PackageVersion}" />
               </ItemGroup>
             </Project>
             """
@@ -142,7 +142,7 @@ public sealed class NuGetPackageTests : IDisposable
         {
             text = text.Replace(
                 $"""<ProjectReference Include="../../src/{name}/{name}.csproj" />""",
-                $"""<PackageReference Include="{name}" VersionOverride="{Version}" />""",
+                $"""<PackageReference Include="{name}" VersionOverride="{PackageVersion}" />""",
                 StringComparison.Ordinal
             );
         }

@@ -15,18 +15,18 @@ public sealed class SwitchesSampleTests : IDisposable
     {
         var programs = Enumerable.Range(1, 3).Select(StartSampleApp).ToArray();
         var clients = await CreateHttpClientsAsync(programs);
-        Assert.Equal("false", await SetSwitchAsync(clients[0], "dark-mode", on: true));
-        await WaitForSwitchValueAsync(clients, "true");
+        Assert.Equal("false", await SetFeatureSwitchAsync(clients[0], "dark-mode", on: true));
+        await WaitForFeatureSwitchValueAsync(clients, "true");
 
         await programs[0].KillAsync();
-        Assert.Equal("true", await SetSwitchAsync(clients[1], "dark-mode", on: true)); // What it was before, as every program knows it.
-        Assert.Equal("true", await SetSwitchAsync(clients[2], "dark-mode", on: false));
+        Assert.Equal("true", await SetFeatureSwitchAsync(clients[1], "dark-mode", on: true)); // What it was before, as every program knows it.
+        Assert.Equal("true", await SetFeatureSwitchAsync(clients[2], "dark-mode", on: false));
         await Task.WhenAll(programs[1..].Select(program => program.KillAsync()));
 
         var restarted = Enumerable.Range(1, 3).Select(StartSampleApp).ToArray();
         clients = await CreateHttpClientsAsync(restarted);
-        await WaitForSwitchValueAsync(clients, "false");
-        Assert.Equal("false", await SetSwitchAsync(clients[0], "dark-mode", on: true));
+        await WaitForFeatureSwitchValueAsync(clients, "false");
+        Assert.Equal("false", await SetFeatureSwitchAsync(clients[0], "dark-mode", on: true));
         foreach (var program in programs.Concat(restarted))
         {
             await program.DisposeAsync();
@@ -67,7 +67,7 @@ public sealed class SwitchesSampleTests : IDisposable
         ];
     }
 
-    private static async Task<string> SetSwitchAsync(HttpClient http, string name, bool on)
+    private static async Task<string> SetFeatureSwitchAsync(HttpClient http, string name, bool on)
     {
         using var response = await http.PutAsync(
             new Uri($"/switches/{name}?on={on}", UriKind.Relative),
@@ -77,7 +77,7 @@ public sealed class SwitchesSampleTests : IDisposable
         return await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync(CancellationToken);
     }
 
-    private static Task WaitForSwitchValueAsync(HttpClient[] clients, string value) =>
+    private static Task WaitForFeatureSwitchValueAsync(HttpClient[] clients, string value) =>
         Eventually.TrueAsync($"every program has {value}", async () =>
         {
             var values = await Task.WhenAll(

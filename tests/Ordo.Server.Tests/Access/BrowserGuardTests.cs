@@ -36,7 +36,7 @@ public sealed class BrowserGuardTests(BrowserGuardTests.MemberFixture member)
         var response = await SendAsync("POST", $"{sequence}/next", headers);
 
         Assert.Equal((HttpStatusCode.Forbidden, "cross-origin"), (response.Status, response.ErrorCode));
-        Assert.Contains("http:allowedOrigins", response.Text, StringComparison.Ordinal);
+        Assert.Contains("http:allowedOrigins", response.BodyText, StringComparison.Ordinal);
         Assert.Null(response.GetHeader("Access-Control-Allow-Origin"));
         Assert.Equal(HttpStatusCode.NotFound, (await _api.GetAsync(sequence)).Status);
     }
@@ -55,7 +55,7 @@ public sealed class BrowserGuardTests(BrowserGuardTests.MemberFixture member)
         var response = await SendAsync(method, $"{topic}/messages?{parameter}=mailer&from=2", headers);
 
         Assert.Equal(HttpStatusCode.Forbidden, response.Status);
-        Assert.DoesNotContain("mailer", (await _api.GetAsync(topic)).Text, StringComparison.Ordinal);
+        Assert.DoesNotContain("mailer", (await _api.GetAsync(topic)).BodyText, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -71,7 +71,7 @@ public sealed class BrowserGuardTests(BrowserGuardTests.MemberFixture member)
         {
             var response = await SendAsync("GET", path, $"Host: {host}|Sec-Fetch-Site: same-origin");
             Assert.Equal((HttpStatusCode.Forbidden, "host-not-allowed"), (response.Status, response.ErrorCode));
-            Assert.Contains("http:allowedHosts", response.Text, StringComparison.Ordinal);
+            Assert.Contains("http:allowedHosts", response.BodyText, StringComparison.Ordinal);
         }
     }
 
@@ -117,7 +117,7 @@ public sealed class BrowserGuardTests(BrowserGuardTests.MemberFixture member)
     public async Task A_gRPC_client_may_use_any_host_name()
     {
         using var http = new HttpClient { DefaultRequestHeaders = { Host = "any.example" } };
-        using var channel = GrpcChannel.ForAddress(_api.Address, new GrpcChannelOptions { HttpClient = http });
+        using var channel = GrpcChannel.ForAddress(_api.BaseAddress, new GrpcChannelOptions { HttpClient = http });
 
         var reply = await new Sequences.SequencesClient(channel).NextAsync(
             new NextRequest { Name = "grpc" },
@@ -134,7 +134,7 @@ public sealed class BrowserGuardTests(BrowserGuardTests.MemberFixture member)
         {
             ConfigureOptions = options => options with { AllowedOrigins = AllowedOrigin, FirstAdminToken = AdminToken },
         };
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         var api = cluster.CreateClient(1);
         const string path = "/v1/sequences/a/next";
         (string, string)[] preflight =
@@ -195,7 +195,7 @@ public sealed class BrowserGuardTests(BrowserGuardTests.MemberFixture member)
 
         public async ValueTask InitializeAsync()
         {
-            await _cluster.StartAsync(1);
+            await _cluster.StartMemberAsync(1);
             Api = _cluster.CreateClient(1);
         }
 

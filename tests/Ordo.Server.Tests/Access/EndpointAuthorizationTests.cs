@@ -25,8 +25,8 @@ public sealed class EndpointAuthorizationTests
         {
             ConfigureOptions = options => options with { FirstAdminToken = AdminToken },
         };
-        var server = await cluster.StartAsync(1);
-        using var http = new HttpClient { BaseAddress = cluster.CreateClient(1).Address };
+        var server = await cluster.StartMemberAsync(1);
+        using var http = new HttpClient { BaseAddress = cluster.CreateClient(1).BaseAddress };
         await GrantLimitedUserAsync(http);
 
         var publicRoutes = new List<string>();
@@ -89,8 +89,8 @@ public sealed class EndpointAuthorizationTests
         {
             ConfigureOptions = options => options with { FirstAdminToken = AdminToken },
         };
-        await cluster.StartAsync(1);
-        using var http = new HttpClient { BaseAddress = cluster.CreateClient(1).Address };
+        await cluster.StartMemberAsync(1);
+        using var http = new HttpClient { BaseAddress = cluster.CreateClient(1).BaseAddress };
         await GrantLimitedUserAsync(http);
 
         using var channel = GrpcChannel.ForAddress(http.BaseAddress!);

@@ -18,7 +18,7 @@ public sealed class MultiTenancyTests
         {
             ConfigureOptions = options => options with { MaxTopicBytes = 1024 * 1024 },
         };
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         var api = cluster.CreateClient(1);
         var admin = await CreateUserAsync(api, "root", "admin");
         var heavyUser = await CreateUserAsync(api, "greedy", "write", admin);
@@ -47,7 +47,7 @@ public sealed class MultiTenancyTests
     public async Task A_writer_can_redeclare_a_resource_that_an_admin_created(string path, string settings)
     {
         await using var cluster = new TestCluster(1);
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         var api = cluster.CreateClient(1);
         var admin = await CreateUserAsync(api, "root", "admin");
         var writer = await CreateUserAsync(api, "shop", "write", admin);
@@ -62,13 +62,13 @@ public sealed class MultiTenancyTests
     {
         var cancellation = TestContext.Current.CancellationToken;
         await using var cluster = new TestCluster(1);
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         var api = cluster.CreateClient(1);
         await CreateUserAsync(api, "shop", "write", await CreateUserAsync(api, "root", "admin"));
         await using var client = new OrdoClient(
             new OrdoClientOptions
             {
-                Endpoints = [api.Address.Authority],
+                Endpoints = [api.BaseAddress.Authority],
                 Token = "token-of-shop",
                 Timeout = Eventually.DefaultTimeout,
             }
@@ -91,7 +91,7 @@ public sealed class MultiTenancyTests
     public async Task Failed_authentication_is_throttled_without_locking_out_valid_users()
     {
         await using var cluster = new TestCluster(1);
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         var api = cluster.CreateClient(1);
         var admin = await CreateUserAsync(api, "root", "admin");
 
@@ -118,14 +118,14 @@ public sealed class MultiTenancyTests
         };
 
         // Two members form a quorum, but users can be created only after the third member has been seen.
-        await Task.WhenAll(cluster.StartAsync(1), cluster.StartAsync(2));
+        await Task.WhenAll(cluster.StartMemberAsync(1), cluster.StartMemberAsync(2));
         await Eventually.TrueAsync("only the first admin is missing", async () =>
-            (await cluster.CreateClient(1).GetAsync("/health/ready")).Text.Contains(
+            (await cluster.CreateClient(1).GetAsync("/health/ready")).BodyText.Contains(
                 "first admin",
                 StringComparison.Ordinal
             )
         );
-        await cluster.StartAsync(3);
+        await cluster.StartMemberAsync(3);
         await Eventually.TrueAsync("the member is ready", async () =>
             (await cluster.CreateClient(1).GetAsync("/health/ready")).Status == HttpStatusCode.OK
         );
@@ -144,10 +144,10 @@ public sealed class MultiTenancyTests
         {
             ConfigureOptions = options => options with { MemoryBytes = 128 * 1024 * 1024 },
         };
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         using var http = new HttpClient
         {
-            BaseAddress = cluster.CreateClient(1).Address,
+            BaseAddress = cluster.CreateClient(1).BaseAddress,
             Timeout = Eventually.DefaultTimeout,
         };
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -177,7 +177,7 @@ public sealed class MultiTenancyTests
         {
             ConfigureOptions = options => options with { MemoryBytes = 256 * 1024 * 1024 },
         };
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         var api = cluster.CreateClient(1);
         var admin = await CreateUserAsync(api, "root", "admin");
         var (header, token) = await CreateUserAsync(api, "greedy", "read", admin);
@@ -185,7 +185,7 @@ public sealed class MultiTenancyTests
         await api.SendAsync("POST", path, new string('\u0001', 500_000), "text/plain", admin);
         using var http = new HttpClient
         {
-            BaseAddress = api.Address,
+            BaseAddress = api.BaseAddress,
             DefaultRequestVersion = HttpVersion.Version20,
             DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
         };

@@ -14,7 +14,7 @@ public sealed class RevocationTests
     public async Task Long_poll_returns_no_message_published_after_its_user_was_revoked()
     {
         await using var cluster = new TestCluster(1);
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         var api = cluster.CreateClient(1);
         var admin = await CreateUserAsync(api, "root", "admin");
         var reader = await CreateUserAsync(api, "reader", "read", admin);
@@ -24,7 +24,7 @@ public sealed class RevocationTests
         var cursor = (await api.SendAsync("GET", MessagesPath, headers: reader)).Json["cursor"];
         var poll = api.SendAsync("GET", $"{MessagesPath}?consumer=mailer&from={cursor}&wait=5m", headers: reader);
         await Eventually.TrueAsync("the poll is admitted", async () =>
-            (await api.SendAsync("GET", "/v1/topics/news", headers: admin)).Text.Contains(
+            (await api.SendAsync("GET", "/v1/topics/news", headers: admin)).BodyText.Contains(
                 "mailer",
                 StringComparison.Ordinal
             )
@@ -40,17 +40,17 @@ public sealed class RevocationTests
     {
         await using var cluster = new TestCluster(3);
         var (admin, revoked) = await StartWithTwoAdminsAsync(cluster);
-        await cluster.StopAsync(3);
+        await cluster.StopMemberAsync(3);
         await Eventually.TrueAsync("the user is revoked", async () =>
             (await cluster.CreateClient(1).DeleteAsync("/v1/access/fired", admin)).Status
                 is HttpStatusCode.NoContent
                     or HttpStatusCode.NotFound
         );
-        await cluster.StopAsync(1);
-        await cluster.StopAsync(2);
+        await cluster.StopMemberAsync(1);
+        await cluster.StopMemberAsync(2);
 
         cluster.ConfigureOptions = options => options with { RequestDeadline = TimeSpan.FromMilliseconds(100) };
-        await cluster.StartAsync(3);
+        await cluster.StartMemberAsync(3);
 
         var api = cluster.CreateClient(3);
 
@@ -90,7 +90,7 @@ public sealed class RevocationTests
         var cancellation = TestContext.Current.CancellationToken;
         await api.SendAsync("POST", MessagesPath, "first", "text/plain", admin);
         using var client = new TcpClient();
-        await client.ConnectAsync(api.Address.Host, api.Address.Port, cancellation);
+        await client.ConnectAsync(api.BaseAddress.Host, api.BaseAddress.Port, cancellation);
         using var response = new StreamReader(client.GetStream());
 
         // The server sends "100 Continue" when the endpoint starts to read, which shows that it has been admitted.
@@ -127,7 +127,7 @@ public sealed class RevocationTests
         TestCluster cluster
     )
     {
-        await Task.WhenAll(cluster.Members.Select(member => cluster.StartAsync(member.Id)));
+        await Task.WhenAll(cluster.Members.Select(member => cluster.StartMemberAsync(member.Id)));
         var admin = await CreateUserAsync(cluster.CreateClient(1), "root", "admin");
         var revoked = await CreateUserAsync(cluster.CreateClient(1), "fired", "admin", admin);
         var lastMember = cluster.CreateClient(cluster.Members.Count);

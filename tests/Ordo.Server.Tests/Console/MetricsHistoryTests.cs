@@ -13,17 +13,17 @@ public sealed class MetricsHistoryTests : IDisposable
 
     private readonly FakeTimeProvider _time = new();
     private readonly Meter _meter = new("Ordo");
-    private readonly Histogram<double> _requestDuration;
+    private readonly Histogram<double> _requestDurationHistogram;
     private readonly MetricsHistory _history;
-    private long _idCount;
+    private long _issuedIdCount;
     private long _leaderId = 3;
-    private bool _isRunning = true;
+    private bool _isMemberRunning = true;
 
     public MetricsHistoryTests()
     {
-        _requestDuration = _meter.CreateHistogram<double>("ordo.request.duration");
-        _meter.CreateObservableCounter("ordo.ids", () => CreateMeasurements(_idCount));
-        _meter.CreateObservableCounter("ordo.messages", () => CreateMeasurements(2 * _idCount));
+        _requestDurationHistogram = _meter.CreateHistogram<double>("ordo.request.duration");
+        _meter.CreateObservableCounter("ordo.ids", () => CreateMeasurements(_issuedIdCount));
+        _meter.CreateObservableCounter("ordo.messages", () => CreateMeasurements(2 * _issuedIdCount));
         _meter.CreateObservableGauge("ordo.leader", () => CreateMeasurements(_leaderId));
         _history = new MetricsHistory(_meter, _time);
     }
@@ -37,16 +37,16 @@ public sealed class MetricsHistoryTests : IDisposable
     [Fact]
     public async Task Samples_rates_latency_and_leader_every_10_seconds()
     {
-        _idCount = 50;
+        _issuedIdCount = 50;
         for (var ms = 1; ms <= 100; ms++)
         {
-            _requestDuration.Record(ms / 1000.0);
+            _requestDurationHistogram.Record(ms / 1000.0);
         }
 
         AdvanceOneInterval();
-        _isRunning = false;
+        _isMemberRunning = false;
         AdvanceOneInterval();
-        (_isRunning, _idCount, _leaderId) = (true, 51, 1);
+        (_isMemberRunning, _issuedIdCount, _leaderId) = (true, 51, 1);
         AdvanceOneInterval();
         var json = await GetHistoryJsonAsync();
         Assert.Equal("[5,0,0.1]", json["ids"]!.ToJsonString());
@@ -62,8 +62,8 @@ public sealed class MetricsHistoryTests : IDisposable
     {
         for (var sample = 1; sample <= 400; sample++)
         {
-            _idCount += 100_000_000_000 + sample;
-            _requestDuration.Record(123.456789);
+            _issuedIdCount += 100_000_000_000 + sample;
+            _requestDurationHistogram.Record(123.456789);
             AdvanceOneInterval();
         }
 
@@ -77,7 +77,7 @@ public sealed class MetricsHistoryTests : IDisposable
 
     private void AdvanceOneInterval() => _time.Advance(TimeSpan.FromSeconds(10));
 
-    private IEnumerable<Measurement<long>> CreateMeasurements(long value) => _isRunning ? [new(value)] : [];
+    private IEnumerable<Measurement<long>> CreateMeasurements(long value) => _isMemberRunning ? [new(value)] : [];
 
     private async Task<JsonNode> GetHistoryJsonAsync()
     {

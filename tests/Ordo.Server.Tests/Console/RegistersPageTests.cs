@@ -59,7 +59,7 @@ public sealed class RegistersPageTests(ListeningMemberFixture member) : IClassFi
                 await TestProcess.RunAsync(
                     folder.Path,
                     ChromiumPath,
-                    [.. options, new Uri(_api.Address, path).ToString()]
+                    [.. options, new Uri(_api.BaseAddress, path).ToString()]
                 )
             ).OutputLines
         );

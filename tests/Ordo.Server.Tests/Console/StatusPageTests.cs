@@ -15,7 +15,7 @@ public sealed partial class StatusPageTests(SingleMemberFixture member) : IClass
         var page = await _api.GetAsync("/");
         Assert.Equal((HttpStatusCode.OK, "text/html"), (page.Status, page.MediaType));
         var referencedPaths = ResourceReferenceRegex()
-            .Matches(page.Text)
+            .Matches(page.BodyText)
             .Select(match => match.Groups["path"].Value)
             .ToList();
         Assert.Contains("status.js", referencedPaths);
@@ -33,7 +33,7 @@ public sealed partial class StatusPageTests(SingleMemberFixture member) : IClass
     [InlineData("/charts.js")]
     [InlineData("/registers.js")]
     public async Task URLs_are_relative_so_pages_work_behind_a_proxy_path_prefix(string path) =>
-        Assert.DoesNotMatch("""(href|src)="/|['`]/(v1|status)""", (await _api.GetAsync(path)).Text);
+        Assert.DoesNotMatch("""(href|src)="/|['`]/(v1|status)""", (await _api.GetAsync(path)).BodyText);
 
     [Fact]
     public async Task Redirects_a_path_with_a_trailing_slash() =>
@@ -48,7 +48,7 @@ public sealed partial class StatusPageTests(SingleMemberFixture member) : IClass
             page.GetHeader("Content-Security-Policy"),
             StringComparison.Ordinal
         );
-        Assert.DoesNotContain("://", page.Text, StringComparison.Ordinal);
+        Assert.DoesNotContain("://", page.BodyText, StringComparison.Ordinal);
     }
 
     /// <summary>
@@ -63,7 +63,7 @@ public sealed partial class StatusPageTests(SingleMemberFixture member) : IClass
             "/",
             "api.js",
             .. ResourceReferenceRegex()
-                .Matches((await _api.GetAsync("/")).Text)
+                .Matches((await _api.GetAsync("/")).BodyText)
                 .Select(match => match.Groups["path"].Value)
                 .Where(path =>
                     path.Contains('.', StringComparison.Ordinal) && !path.Contains('/', StringComparison.Ordinal)
@@ -73,7 +73,7 @@ public sealed partial class StatusPageTests(SingleMemberFixture member) : IClass
         var bytes = MetricsHistoryTests.MaxResponseBytes;
         foreach (var path in loadedPaths)
         {
-            bytes += (await _api.GetAsync(path)).Text.Length;
+            bytes += (await _api.GetAsync(path)).BodyText.Length;
         }
 
         Assert.Equal(6, loadedPaths.Length);
@@ -85,7 +85,7 @@ public sealed partial class StatusPageTests(SingleMemberFixture member) : IClass
     {
         var first = await _api.GetAsync("/status.js");
         var second = await _api.SendAsync("GET", "/status.js", headers: ("If-None-Match", first.GetHeader("ETag")!));
-        Assert.Equal((HttpStatusCode.NotModified, ""), (second.Status, second.Text));
+        Assert.Equal((HttpStatusCode.NotModified, ""), (second.Status, second.BodyText));
     }
 
     [Fact]
@@ -128,7 +128,7 @@ public sealed partial class StatusPageTests(SingleMemberFixture member) : IClass
             const series = { intervalMs: 10000, ids: rates, messages: rates, p50Ms: latencies, p99Ms: latencies, leader: rates.map((_, index) => index % 256) };
             window.fetch = async path => ({ ok: true, json: async () => ({ 'v1/cluster': { leader: 1, term: 1, members }, 'status.json': series })[path] ?? { sequences } });
             """;
-        var (page, style) = ((await _api.GetAsync("/")).Text, (await _api.GetAsync("/status.css")).Text);
+        var (page, style) = ((await _api.GetAsync("/")).BodyText, (await _api.GetAsync("/status.css")).BodyText);
         var (script, charts) = (await GetInlinedScriptAsync("/status.js"), await GetInlinedScriptAsync("/charts.js"));
         page = page.Replace(
                 """<link rel="stylesheet" href="status.css">""",
@@ -164,8 +164,8 @@ public sealed partial class StatusPageTests(SingleMemberFixture member) : IClass
     /// <summary>Returns a script that imports api.js from a data URL, because the test page is a local file.</summary>
     private async Task<string> GetInlinedScriptAsync(string path)
     {
-        var module = Convert.ToBase64String(Encoding.UTF8.GetBytes((await _api.GetAsync("/api.js")).Text));
-        var script = (await _api.GetAsync(path)).Text;
+        var module = Convert.ToBase64String(Encoding.UTF8.GetBytes((await _api.GetAsync("/api.js")).BodyText));
+        var script = (await _api.GetAsync(path)).BodyText;
         return script.Replace("./api.js", $"data:text/javascript;base64,{module}", StringComparison.Ordinal);
     }
 

@@ -16,14 +16,14 @@ namespace Ordo.Server.Tests.Embedded;
 /// </summary>
 public sealed class EmbeddedMemberTests : IAsyncDisposable
 {
-    private readonly EmbeddedHostHarness _hosts = new();
+    private readonly EmbeddedHostHarness _hostHarness = new();
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Issues_ids_with_default_settings_and_continues_after_a_restart()
     {
-        var host = await _hosts.StartAsync();
+        var host = await _hostHarness.StartAsync();
         var orders = EmbeddedHostHarness.GetClient(host).GetSequence("orders");
         Assert.Equal(1, await orders.NextAsync(Cancellation));
         Assert.Equal(new IdRange(2, 4), await orders.NextAsync(3, Cancellation));
@@ -40,16 +40,16 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         );
         host.Dispose();
 
-        var restartedOrders = EmbeddedHostHarness.GetClient(await _hosts.StartAsync()).GetSequence("orders");
+        var restartedOrders = EmbeddedHostHarness.GetClient(await _hostHarness.StartAsync()).GetSequence("orders");
         Assert.Equal(keyedIds with { IsReplayed = true }, await restartedOrders.NextAsync(2, "order-1", Cancellation));
         Assert.Equal(7, await restartedOrders.NextAsync(Cancellation));
-        Assert.True(Directory.Exists(Path.Combine(_hosts.GetContentRoot(), "ordo-data", "member-1")));
+        Assert.True(Directory.Exists(Path.Combine(_hostHarness.GetContentRoot(), "ordo-data", "member-1")));
     }
 
     [Fact]
     public async Task Sequence_and_cluster_operations_work_in_process()
     {
-        var client = EmbeddedHostHarness.GetClient(await _hosts.StartAsync());
+        var client = EmbeddedHostHarness.GetClient(await _hostHarness.StartAsync());
         var tickets = client.GetSequence("tickets", mustExist: true);
         Assert.Equal(
             OrdoErrorCode.SequenceNotFound,
@@ -124,7 +124,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     [Fact]
     public async Task Listing_sequences_returns_all_pages()
     {
-        var client = EmbeddedHostHarness.GetClient(await _hosts.StartAsync());
+        var client = EmbeddedHostHarness.GetClient(await _hostHarness.StartAsync());
         await Task.WhenAll(
             Enumerable
                 .Range(0, 2001)
@@ -138,7 +138,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     public async Task Starts_before_and_stops_after_other_hosted_services()
     {
         var worker = new StartStopIdWorker();
-        var host = await _hosts.StartAsync(configureServices: services =>
+        var host = await _hostHarness.StartAsync(configureServices: services =>
             services.AddHostedService(provider => worker.WithClient(provider.GetRequiredService<IOrdoClient>()))
         );
         await host.StopAsync(Cancellation);
@@ -149,7 +149,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     public async Task Configured_API_port_serves_HTTP_until_the_host_stops()
     {
         var port = FreePorts.AllocateTcp();
-        var host = await _hosts.StartAsync(configure: options => options.ApiPort = port);
+        var host = await _hostHarness.StartAsync(configure: options => options.ApiPort = port);
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
         var api = new TestApiClient(http);
         Assert.Equal(1, (int)(await api.PostAsync("/v1/sequences/orders/next")).Json["first"]!);
@@ -172,7 +172,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         var hosts = new List<IHost>();
         for (var id = 1; id <= 3; id++)
         {
-            hosts.Add(await _hosts.StartAsync(new(settings) { ["Ordo:member"] = $"{id}" }, hostNumber: id));
+            hosts.Add(await _hostHarness.StartAsync(new(settings) { ["Ordo:member"] = $"{id}" }, hostNumber: id));
         }
 
         for (var id = 1; id <= 3; id++)
@@ -203,7 +203,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         settings["Ordo:cluster:members:2:apiPort"] = $"{port}";
         for (var id = 1; id <= 3; id++)
         {
-            await _hosts.StartAsync(new(settings) { ["Ordo:member"] = $"{id}" }, hostNumber: id);
+            await _hostHarness.StartAsync(new(settings) { ["Ordo:member"] = $"{id}" }, hostNumber: id);
         }
 
         await using var client = new OrdoClient(new OrdoClientOptions { Endpoints = [$"127.0.0.1:{port}"] });
@@ -218,8 +218,8 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     public async Task Port_in_use_fails_startup_and_releases_the_data_directory()
     {
         var port = FreePorts.AllocateTcp();
-        await _hosts.StartAsync(configure: options => options.ApiPort = port);
-        var conflictingHost = _hosts.Build(configure: options => options.ApiPort = port, hostNumber: 2);
+        await _hostHarness.StartAsync(configure: options => options.ApiPort = port);
+        var conflictingHost = _hostHarness.Build(configure: options => options.ApiPort = port, hostNumber: 2);
         var failure = await Assert.ThrowsAsync<ServerStartException>(() => conflictingHost.StartAsync(Cancellation));
         Assert.Equal(
             $"Port {port} of 127.0.0.1 is taken. Stop what listens there, or give member 1 another apiPort in its configuration.",
@@ -229,7 +229,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         Assert.Equal(
             1,
             await EmbeddedHostHarness
-                .GetClient(await _hosts.StartAsync(hostNumber: 2))
+                .GetClient(await _hostHarness.StartAsync(hostNumber: 2))
                 .GetSequence("orders")
                 .NextAsync(Cancellation)
         );
@@ -239,7 +239,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     public async Task Health_check_reports_whether_the_member_can_serve_requests()
     {
         // Alone it leads at once: the time-outs only bound how long a barrier may take on a busy machine.
-        var singleMemberHost = await _hosts.StartAsync(
+        var singleMemberHost = await _hostHarness.StartAsync(
             new() { ["Ordo:election:timeoutMinMs"] = "5000", ["Ordo:election:timeoutMaxMs"] = "10000" },
             configureServices: services => services.AddHealthChecks().AddOrdoMember()
         );
@@ -248,7 +248,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         await singleMemberHost.StopAsync(Cancellation);
         Assert.Equal(HealthStatus.Unhealthy, (await health.CheckHealthAsync(Cancellation)).Status);
 
-        var hostWithoutQuorum = await _hosts.StartAsync(
+        var hostWithoutQuorum = await _hostHarness.StartAsync(
             new(CreateClusterSettings(3)) { ["Ordo:member"] = "1" },
             hostNumber: 2,
             configureServices: services =>
@@ -269,7 +269,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     public async Task Fatal_member_error_stops_the_host_with_one_critical_log_line()
     {
         var (disk, log) = (new MemoryDisk(), new FakeLoggerProvider());
-        var host = await _hosts.StartAsync(configureServices: services =>
+        var host = await _hostHarness.StartAsync(configureServices: services =>
         {
             services.AddSingleton<MemberHostOpener>(
                 (options, loggers) => MemberHost.Open(MemberHostFactory.ToHostOptions(options), loggers, disk)
@@ -298,7 +298,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     [Fact]
     public async Task Warns_on_an_empty_data_directory_but_not_on_restart()
     {
-        var directory = Path.Combine(_hosts.GetContentRoot(), "ordo-data", "member-1");
+        var directory = Path.Combine(_hostHarness.GetContentRoot(), "ordo-data", "member-1");
         Assert.Equal(
             [
                 $"{directory} was empty: counting begins anew there, each sequence at its start. If that is not meant, stop, and give Ordo:data the directory that was used before.",
@@ -317,7 +317,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
             StringComparison.Ordinal
         );
         var mismatchError = await Assert.ThrowsAsync<ServerStartException>(() =>
-            _hosts.StartAsync(configure: options =>
+            _hostHarness.StartAsync(configure: options =>
                 (options.MemberId, options.DataDirectory) = (2, "ordo-data/member-1")
             )
         );
@@ -331,12 +331,12 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     [Fact]
     public async Task Unusable_data_directory_fails_startup_with_a_one_line_error()
     {
-        await _hosts.StartAsync();
-        var lockError = await Assert.ThrowsAsync<ServerStartException>(() => _hosts.StartAsync());
+        await _hostHarness.StartAsync();
+        var lockError = await Assert.ThrowsAsync<ServerStartException>(() => _hostHarness.StartAsync());
         Assert.DoesNotContain('\n', lockError.Message);
 
         var corruptionError = await Assert.ThrowsAsync<ServerStartException>(() =>
-            _hosts.StartAsync(
+            _hostHarness.StartAsync(
                 configure: options => (options.MemberId, options.DataDirectory) = (2, "ordo-data/other"),
                 configureServices: services => services.AddSingleton<MemberHostOpener>(ThrowCorruptionError)
             )
@@ -357,24 +357,24 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     [Fact]
     public async Task Before_startup_id_requests_wait_and_cluster_status_is_unavailable()
     {
-        var unstartedHost = _hosts.Build(hostNumber: 2);
+        var unstartedHost = _hostHarness.Build(hostNumber: 2);
         await Assert.ThrowsAsync<OrdoUnavailableException>(() =>
             EmbeddedHostHarness.GetClient(unstartedHost).DescribeClusterAsync(Cancellation)
         );
 
-        var host = _hosts.Build();
+        var host = _hostHarness.Build();
         var first = EmbeddedHostHarness.GetClient(host).GetSequence("orders").NextAsync(Cancellation);
         await host.StartAsync(Cancellation);
         Assert.Equal(1, await first);
     }
 
-    public ValueTask DisposeAsync() => _hosts.DisposeAsync();
+    public ValueTask DisposeAsync() => _hostHarness.DisposeAsync();
 
     /// <summary>The warnings of a program that starts and ends.</summary>
     private async Task<List<string>> RunAndGetWarningsAsync(Action<OrdoMemberOptions>? configure = null)
     {
         var log = new FakeLoggerProvider();
-        using var host = await _hosts.StartAsync(configure: configure, configureServices: services =>
+        using var host = await _hostHarness.StartAsync(configure: configure, configureServices: services =>
             services.AddLogging(logging => logging.AddProvider(log))
         );
         await host.StopAsync(Cancellation);

@@ -11,11 +11,11 @@ public sealed class EmbeddedMetricsTests : IAsyncDisposable
 {
     private const int UniqueMemberId = 201; // No other test has it: a listener hears the members of all tests that run beside.
 
-    private readonly EmbeddedHostHarness _hosts = new();
+    private readonly EmbeddedHostHarness _hostHarness = new();
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    public ValueTask DisposeAsync() => _hosts.DisposeAsync();
+    public ValueTask DisposeAsync() => _hostHarness.DisposeAsync();
 
     [Fact]
     public async Task Host_OpenTelemetry_collects_member_metrics_by_meter_name()
@@ -23,7 +23,7 @@ public sealed class EmbeddedMetricsTests : IAsyncDisposable
         var exporter = new FakeMetricExporter();
         using var reader = new BaseExportingMetricReader(exporter);
         using var meterProvider = Sdk.CreateMeterProviderBuilder().AddMeter("Ordo").AddReader(reader).Build();
-        var host = await _hosts.StartAsync(configure: options => options.MemberId = UniqueMemberId);
+        var host = await _hostHarness.StartAsync(configure: options => options.MemberId = UniqueMemberId);
         await EmbeddedHostHarness.GetClient(host).GetSequence("orders").NextAsync(3, Cancellation);
         meterProvider.ForceFlush();
         Assert.Equal(3, exporter.LastValues["ordo.ids"]);
@@ -57,7 +57,7 @@ public sealed class EmbeddedMetricsTests : IAsyncDisposable
         );
         listener.Start();
         var orders = EmbeddedHostHarness
-            .GetClient(await _hosts.StartAsync(configure: options => options.MemberId = UniqueMemberId))
+            .GetClient(await _hostHarness.StartAsync(configure: options => options.MemberId = UniqueMemberId))
             .GetSequence("orders");
         Assert.Equal((1, 2), (await orders.NextAsync(Cancellation), await orders.NextAsync(Cancellation)));
         Assert.True(measurementCount > 1);

@@ -25,8 +25,8 @@ internal sealed class FakeInProcessMember : IInProcessMember
                 new CommandResult
                 {
                     Status = CommandStatus.Ok,
-                    FirstValue = id,
-                    LastValue = id,
+                    FirstIdOrOffset = id,
+                    LastIdOrOffset = id,
                     SequenceStep = 1,
                 },
                 null

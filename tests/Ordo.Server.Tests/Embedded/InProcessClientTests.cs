@@ -29,7 +29,7 @@ public sealed class InProcessClientTests : IAsyncDisposable
             var timer = await _clock.WaitForNextTimerAsync();
             Assert.InRange(timer.DueTime.TotalMilliseconds, 1, maxDelayMs);
             timer.Fire();
-            await timer.Disposed;
+            await timer.DisposedTask;
         }
 
         Assert.Equal(7, await id);
@@ -103,10 +103,10 @@ public sealed class InProcessClientTests : IAsyncDisposable
             new CommandResult
             {
                 Status = CommandStatus.Ok,
-                FirstValue = 5,
-                LastValue = 5,
+                FirstIdOrOffset = 5,
+                LastIdOrOffset = 5,
                 SequenceStep = 1,
-                IsReplayedByKey = true,
+                IsReplayedByIdempotencyKey = true,
             },
             null
         );
@@ -178,8 +178,8 @@ public sealed class InProcessClientTests : IAsyncDisposable
                 new CommandResult
                 {
                     Status = CommandStatus.Ok,
-                    FirstValue = 5,
-                    LastValue = 5,
+                    FirstIdOrOffset = 5,
+                    LastIdOrOffset = 5,
                     SequenceStep = 1,
                 },
                 null

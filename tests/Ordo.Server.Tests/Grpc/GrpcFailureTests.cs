@@ -21,7 +21,7 @@ public sealed class GrpcFailureTests
         {
             ConfigureOptions = options => options with { RequestDeadline = ShortDeadline },
         };
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         using var channel = CreateChannel(cluster, 1);
         var unavailable = await AssertFailsAsync(
             CreateSequencesClient(channel)
@@ -67,7 +67,7 @@ public sealed class GrpcFailureTests
                     RequestDeadline = TimeSpan.FromMinutes(1),
                 },
         };
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         using var channel = CreateChannel(cluster, 1);
         var calls = Enumerable
             .Range(0, 6)
@@ -81,7 +81,7 @@ public sealed class GrpcFailureTests
         var unavailable = await AssertFailsAsync(first);
         Assert.Equal((StatusCode.Unavailable, "unavailable"), GetStatusAndReason(unavailable));
         Assert.StartsWith("Busy: 5 commands wait", unavailable.Status.Detail, StringComparison.Ordinal);
-        await cluster.StartAsync(2);
+        await cluster.StartMemberAsync(2);
         var responses = await Task.WhenAll(calls.Where(task => task != first));
         Assert.Equal([1, 2, 3, 4, 5], responses.Select(response => response.First).Order());
     }
@@ -114,7 +114,7 @@ public sealed class GrpcFailureTests
             )
         );
 
-        await cluster.StartAsync(follower);
+        await cluster.StartMemberAsync(follower);
         var retried = await RetryUntilSuccessAsync(() =>
             CreateSequencesClient(channel)
                 .NextAsync(new NextRequest { Name = "a", Key = "k" }, cancellationToken: Cancellation)
@@ -142,7 +142,7 @@ public sealed class GrpcFailureTests
         // 8192 without an answer sent, and what two buffers of 64 KiB hold of answers of 10 bytes and more.
         const int MaxBufferedItems = 8192 + (2 * 64 * 1024 / 10);
         await using var cluster = new TestCluster(1);
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         using var channel = CreateChannel(cluster, 1);
         using var call = CreateSequencesClient(channel).NextStream(cancellationToken: Cancellation);
         var writeTask = WriteAsync();
@@ -233,7 +233,7 @@ public sealed class GrpcFailureTests
             );
         }
 
-        await cluster.StartAsync(follower);
+        await cluster.StartMemberAsync(follower);
         var responses = await Task.WhenAll(
             Enumerable
                 .Range(0, MaxPending)
@@ -275,7 +275,7 @@ public sealed class GrpcFailureTests
 
     private static async Task<(int Leader, int Follower)> StartAndIsolateLeaderAsync(TestCluster cluster)
     {
-        await Task.WhenAll(cluster.StartAsync(1), cluster.StartAsync(2));
+        await Task.WhenAll(cluster.StartMemberAsync(1), cluster.StartMemberAsync(2));
         using var channel = CreateChannel(cluster, 1);
         await RetryUntilSuccessAsync(() =>
             CreateSequencesClient(channel)
@@ -283,7 +283,7 @@ public sealed class GrpcFailureTests
                 .ResponseAsync
         );
         var leader = (int)(await cluster.CreateClient(1).GetAsync("/v1/cluster")).Json["leader"]!;
-        await cluster.StopAsync(3 - leader);
+        await cluster.StopMemberAsync(3 - leader);
         return (leader, 3 - leader);
     }
 

@@ -140,7 +140,7 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
         {
             ConfigureOptions = options => options with { RequestDeadline = TimeSpan.FromMilliseconds(100) },
         };
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         var requests = new object[] { new { name = "a" } };
         Assert.Equal(
             (StatusCode.Unavailable, "unavailable"),
@@ -156,7 +156,7 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
         {
             ConfigureOptions = options => options with { RequestDeadline = TimeSpan.FromMinutes(2) },
         };
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         var requests = new object[] { new { name = "a" } };
         var status = GetStatusAndReason(
             await clients.CallAsync(language, $"{ServicePath}Next", requests, timeout: 0.5, cluster: cluster)
@@ -189,7 +189,7 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
         private readonly TestCluster _cluster = new(1);
         private readonly Dictionary<string, TestProcess> _processes = [];
 
-        public async ValueTask InitializeAsync() => await _cluster.StartAsync(1);
+        public async ValueTask InitializeAsync() => await _cluster.StartMemberAsync(1);
 
         public async ValueTask DisposeAsync()
         {

@@ -23,7 +23,9 @@ public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<S
     public async Task Rejects_a_message_larger_than_the_maximum_frame_size(string method) =>
         Assert.Equal(
             (int)StatusCode.ResourceExhausted,
-            (await _client.CallAsync($"/{method}", CreatePaddedRequest(NextIdsStreamHandler.MaxFrameBytes + 1))).Code
+            (
+                await _client.CallAsync($"/{method}", CreatePaddedRequest(NextIdsStreamHandler.MaxFrameBytes + 1))
+            ).StatusCode
         );
 
     [Theory]
@@ -33,14 +35,14 @@ public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<S
     {
         var invalidUtf8 = new BytesValue { Value = ByteString.CopyFrom(0xFF, 0xFE) }; // Where a text or a message stands.
         var result = await _client.CallAsync(ServicePath + method, invalidUtf8);
-        Assert.Equal(((int)StatusCode.InvalidArgument, "invalid"), (result.Code, result.Reason));
+        Assert.Equal(((int)StatusCode.InvalidArgument, "invalid"), (result.StatusCode, result.Reason));
     }
 
     [Fact]
     public async Task Unknown_method_returns_Unimplemented() =>
         Assert.Equal(
             (int)StatusCode.Unimplemented,
-            (await _client.CallAsync(ServicePath + "Nothing", new NextRequest())).Code
+            (await _client.CallAsync(ServicePath + "Nothing", new NextRequest())).StatusCode
         );
 
     [Fact]
@@ -58,7 +60,10 @@ public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<S
         var result = await _client.CallAsync(ServicePath + "NextStream", frame);
         Assert.Equal(
             (0, NextIdsStreamHandler.MaxFrameItems),
-            (result.Code, result.Messages.Sum(message => NextReplyFrame.Parser.ParseFrom(message).Items.Count))
+            (
+                result.StatusCode,
+                result.ResponseMessages.Sum(message => NextReplyFrame.Parser.ParseFrom(message).Items.Count)
+            )
         );
     }
 
@@ -73,11 +78,11 @@ public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<S
                 Name = "limit:items",
             })
         );
-        Assert.Equal((int)StatusCode.InvalidArgument, result.Code);
+        Assert.Equal((int)StatusCode.InvalidArgument, result.StatusCode);
         Assert.Equal("A frame has 1025 items; allowed: at most 1024.", result.Detail);
         Assert.Equal(
             (int)StatusCode.NotFound,
-            (await _client.CallAsync(ServicePath + "Get", new GetRequest { Name = "limit:items" })).Code
+            (await _client.CallAsync(ServicePath + "Get", new GetRequest { Name = "limit:items" })).StatusCode
         );
     }
 

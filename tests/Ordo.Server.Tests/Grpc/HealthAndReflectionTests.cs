@@ -19,14 +19,14 @@ public sealed class HealthAndReflectionTests
     public async Task Health_watch_reports_serving_only_while_there_is_a_quorum(string service)
     {
         await using var cluster = new TestCluster(2);
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         using var channel = CreateChannel(cluster);
         var health = new Health.HealthClient(channel);
         using var watch = health.Watch(new HealthCheckRequest { Service = service }, cancellationToken: Cancellation);
         Assert.Equal(ServingStatus.NotServing, (await ReadNextAsync(watch.ResponseStream)).Status);
-        await cluster.StartAsync(2);
+        await cluster.StartMemberAsync(2);
         await WaitForStatusAsync(watch, ServingStatus.Serving);
-        await cluster.StopAsync(2);
+        await cluster.StopMemberAsync(2);
         await WaitForStatusAsync(watch, ServingStatus.NotServing);
         Assert.Equal(
             ServingStatus.NotServing,
@@ -34,7 +34,7 @@ public sealed class HealthAndReflectionTests
                 await health.CheckAsync(new HealthCheckRequest { Service = service }, cancellationToken: Cancellation)
             ).Status
         );
-        await cluster.StopAsync(1);
+        await cluster.StopMemberAsync(1);
         while (await watch.ResponseStream.MoveNext(Cancellation)) { }
     }
 
@@ -42,7 +42,7 @@ public sealed class HealthAndReflectionTests
     public async Task Health_status_matches_the_REST_readiness_endpoint()
     {
         await using var cluster = new TestCluster(1);
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         using var channel = CreateChannel(cluster);
         var health = new Health.HealthClient(channel);
         using var watch = health.Watch(new HealthCheckRequest(), cancellationToken: Cancellation);
@@ -58,7 +58,7 @@ public sealed class HealthAndReflectionTests
     public async Task Unknown_service_is_NotFound_for_Check_and_ServiceUnknown_for_Watch()
     {
         await using var cluster = new TestCluster(1);
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         using var channel = CreateChannel(cluster);
         var health = new Health.HealthClient(channel);
         var request = new HealthCheckRequest { Service = "ordo.v1.Nothing" };
@@ -74,7 +74,7 @@ public sealed class HealthAndReflectionTests
     public async Task Reflection_lists_services_and_returns_file_descriptors()
     {
         await using var cluster = new TestCluster(1);
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         using var channel = CreateChannel(cluster);
         var health = new Health.HealthClient(channel);
         using var call = new ServerReflection.ServerReflectionClient(channel).ServerReflectionInfo(

@@ -9,14 +9,19 @@ using Ordo.Server.Tests.Hosting;
 namespace Ordo.Server.Tests.Grpc;
 
 /// <summary>How a call ended, with its word, and the messages that came.</summary>
-internal sealed record GrpcCallResult(int Code, string Detail, string Reason, IReadOnlyList<byte[]> Messages);
+internal sealed record GrpcCallResult(
+    int StatusCode,
+    string Detail,
+    string Reason,
+    IReadOnlyList<byte[]> ResponseMessages
+);
 
 /// <summary>
 /// Calls methods of a member as bytes: what the face understands is the wire, whatever our own client sends.
 /// </summary>
 internal sealed class RawGrpcClient(SingleMemberFixture member)
 {
-    private const int HeaderBytes = 5;
+    private const int MessageHeaderBytes = 5;
 
     private readonly HttpClient _http = ((TestServer)member.Services.GetRequiredService<IServer>()).CreateClient();
 
@@ -25,9 +30,9 @@ internal sealed class RawGrpcClient(SingleMemberFixture member)
         where T : IMessage<T>, new()
     {
         var result = await CallAsync(path, request);
-        Assert.Equal((0, ""), (result.Code, result.Detail));
+        Assert.Equal((0, ""), (result.StatusCode, result.Detail));
         var reply = new T();
-        reply.MergeFrom(Assert.Single(result.Messages));
+        reply.MergeFrom(Assert.Single(result.ResponseMessages));
         return reply;
     }
 
@@ -37,7 +42,7 @@ internal sealed class RawGrpcClient(SingleMemberFixture member)
         var body = new MemoryStream();
         foreach (var message in messages)
         {
-            var header = new byte[HeaderBytes];
+            var header = new byte[MessageHeaderBytes];
             BinaryPrimitives.WriteInt32BigEndian(header.AsSpan(1), message.CalculateSize());
             body.Write(header);
             message.WriteTo(body);
@@ -72,8 +77,8 @@ internal sealed class RawGrpcClient(SingleMemberFixture member)
         while (!received.IsEmpty)
         {
             var length = BinaryPrimitives.ReadInt32BigEndian(received[1..]);
-            messages.Add(received.Slice(HeaderBytes, length).ToArray());
-            received = received[(HeaderBytes + length)..];
+            messages.Add(received.Slice(MessageHeaderBytes, length).ToArray());
+            received = received[(MessageHeaderBytes + length)..];
         }
 
         return messages;

@@ -48,7 +48,7 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
             )
         );
         var reused = await _client.CallAsync(ServicePath + "Next", new NextRequest { Name = "g:a", Key = "k" });
-        Assert.Equal((int)StatusCode.FailedPrecondition, reused.Code);
+        Assert.Equal((int)StatusCode.FailedPrecondition, reused.StatusCode);
     }
 
     [Fact]
@@ -115,7 +115,7 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
         await _client.CallUnaryAsync<RemoveReply>(ServicePath + "Remove", new RemoveRequest { Name = "g:made" });
         Assert.Equal(
             (int)StatusCode.NotFound,
-            (await _client.CallAsync(ServicePath + "Remove", new RemoveRequest { Name = "g:made" })).Code
+            (await _client.CallAsync(ServicePath + "Remove", new RemoveRequest { Name = "g:made" })).StatusCode
         );
     }
 
@@ -142,7 +142,10 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
             ServicePath + "CloseSession",
             new CloseSessionRequest { SessionId = session }
         );
-        Assert.Equal((int)StatusCode.FailedPrecondition, (await _client.CallAsync(ServicePath + "Next", request)).Code);
+        Assert.Equal(
+            (int)StatusCode.FailedPrecondition,
+            (await _client.CallAsync(ServicePath + "Next", request)).StatusCode
+        );
     }
 
     public static TheoryData<string, IMessage, StatusCode, string> RejectedRequests =>
@@ -256,9 +259,9 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
     )
     {
         var result = await _client.CallAsync(ServicePath + method, request);
-        Assert.Equal(((int)expected, reason), (result.Code, result.Reason));
+        Assert.Equal(((int)expected, reason), (result.StatusCode, result.Reason));
         Assert.NotEmpty(result.Detail);
-        Assert.Empty(result.Messages);
+        Assert.Empty(result.ResponseMessages);
     }
 
     [Fact]
@@ -270,11 +273,13 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
         );
         Assert.Equal(
             (int)StatusCode.AlreadyExists,
-            (await _client.CallAsync(ServicePath + "Create", new CreateRequest { Name = "g:end", Start = 1 })).Code
+            (
+                await _client.CallAsync(ServicePath + "Create", new CreateRequest { Name = "g:end", Start = 1 })
+            ).StatusCode
         );
         Assert.Equal(
             (int)StatusCode.OutOfRange,
-            (await _client.CallAsync(ServicePath + "Next", new NextRequest { Name = "g:end", Count = 3 })).Code
+            (await _client.CallAsync(ServicePath + "Next", new NextRequest { Name = "g:end", Count = 3 })).StatusCode
         );
     }
 
@@ -329,9 +334,9 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
                 },
             }
         );
-        Assert.Equal(0, result.Code);
+        Assert.Equal(0, result.StatusCode);
         var items = result
-            .Messages.SelectMany(message => NextReplyFrame.Parser.ParseFrom(message).Items)
+            .ResponseMessages.SelectMany(message => NextReplyFrame.Parser.ParseFrom(message).Items)
             .ToDictionary(item => item.Number);
         Assert.Equal((IEnumerable<ulong>)[7, 8, 9, 10, 11, 12], items.Keys.Order());
         Assert.Equal((0, 1, 1), (items[7].Code, items[7].First, items[7].Last));
@@ -362,8 +367,10 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
                 },
             });
         var result = await _client.CallAsync(ServicePath + "NextStream", [.. frames]);
-        var items = result.Messages.SelectMany(message => NextReplyFrame.Parser.ParseFrom(message).Items).ToList();
-        Assert.Equal((0, 20_000), (result.Code, items.DistinctBy(item => item.Number).Count()));
+        var items = result
+            .ResponseMessages.SelectMany(message => NextReplyFrame.Parser.ParseFrom(message).Items)
+            .ToList();
+        Assert.Equal((0, 20_000), (result.StatusCode, items.DistinctBy(item => item.Number).Count()));
         Assert.All(items, item => Assert.Equal((int)StatusCode.NotFound, item.Code));
     }
 
@@ -374,7 +381,7 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
         {
             var error = GrpcError.From(CommandResult.FromStatus(status), new NextIdsCommand("g:x"));
             Assert.True(
-                error is { Status: { StatusCode: > StatusCode.Unknown, Detail.Length: > 0 }, Reason.Length: > 0 },
+                error is { Status: { StatusCode: > StatusCode.Unknown, Detail.Length: > 0 }, ReasonCode.Length: > 0 },
                 $"{status}: {error}"
             );
             Assert.DoesNotContain("/v1/", error.Status.Detail, StringComparison.Ordinal);
@@ -402,7 +409,9 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
                 },
             });
         var result = await _client.CallAsync(ServicePath + "NextStream", [.. frames]);
-        var items = result.Messages.SelectMany(message => NextReplyFrame.Parser.ParseFrom(message).Items).ToList();
+        var items = result
+            .ResponseMessages.SelectMany(message => NextReplyFrame.Parser.ParseFrom(message).Items)
+            .ToList();
         Assert.All(items, item => Assert.Equal((0, (long)item.Number), (item.Code, item.First)));
         Assert.Equal(FrameCount * ItemsPerFrame, items.DistinctBy(item => item.Number).Count());
         Assert.Equal(FrameCount * ItemsPerFrame, items.Count);

@@ -15,7 +15,7 @@ public sealed class UnmatchedRequestTests(ListeningMemberFixture member) : IClas
     [InlineData("ordo.v1.Nothing", "Next")]
     public async Task Unknown_gRPC_service_or_method_returns_Unimplemented(string service, string method)
     {
-        using var channel = GrpcChannel.ForAddress(member.Api.Address);
+        using var channel = GrpcChannel.ForAddress(member.Api.BaseAddress);
         var emptyMarshaller = Marshallers.Create<string>(_ => [], _ => "");
         using var call = channel
             .CreateCallInvoker()

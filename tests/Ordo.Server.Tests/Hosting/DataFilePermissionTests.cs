@@ -15,9 +15,9 @@ public sealed class DataFilePermissionTests
         }
 
         await using var cluster = new TestCluster(1);
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         await cluster.CreateClient(1).PostAsync("/v1/sequences/a/next");
-        await cluster.StopAsync(1);
+        await cluster.StopMemberAsync(1);
 
         var files = Directory.GetFiles(cluster.Members[0].Data);
         Assert.NotEmpty(files);
@@ -39,9 +39,9 @@ public sealed class DataFilePermissionTests
         }
 
         await using var cluster = new TestCluster(1);
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         await cluster.CreateClient(1).PostAsync("/v1/sequences/a/next");
-        await cluster.StopAsync(1);
+        await cluster.StopMemberAsync(1);
         var unrelatedFile = Path.Combine(cluster.Members[0].Data, "notes.txt");
         File.WriteAllText(unrelatedFile, "");
         foreach (var file in Directory.GetFiles(cluster.Members[0].Data))
@@ -49,8 +49,8 @@ public sealed class DataFilePermissionTests
             File.SetUnixFileMode(file, WorldReadable);
         }
 
-        await cluster.StartAsync(1);
-        await cluster.StopAsync(1);
+        await cluster.StartMemberAsync(1);
+        await cluster.StopMemberAsync(1);
 
         foreach (var file in Directory.GetFiles(cluster.Members[0].Data))
         {

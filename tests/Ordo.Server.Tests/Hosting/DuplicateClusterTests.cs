@@ -43,28 +43,29 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
             var address = $"127.0.0.1:{_members[id - 1].PeerPort}";
             await Eventually.TrueAsync($"member {id} is added", async () =>
             {
-                await GetHost(1).AddMemberAsync(Principal.System, address, isLearner: false, Eventually.DefaultTimeout);
-                return GetHost(id).BootstrapState == BootstrapState.Bootstrapped;
+                await GetMemberHost(1)
+                    .AddMemberAsync(Principal.System, address, isLearner: false, Eventually.DefaultTimeout);
+                return GetMemberHost(id).BootstrapState == BootstrapState.Bootstrapped;
             });
             Assert.Equal(id, await NextIdAsync(id));
         }
 
         await Eventually.TrueAsync("all members vote", async () =>
-            (await GetHost(1).GetClusterStatusAsync()).Members.All(member => member.Voter)
+            (await GetMemberHost(1).GetClusterStatusAsync()).Members.All(member => member.IsVoter)
         );
         await StopAndWipeAsync(1);
         await StartMemberAsync(1, configuredMembers: 1, clusterName, LongDiscoveryPeriod);
-        await WaitForStateAsync(1, BootstrapState.DataLost);
+        await WaitForBootstrapStateAsync(1, BootstrapState.DataLost);
 
         await Eventually.TrueAsync("member 1 is replaced", async () =>
-            await GetHost(2)
+            await GetMemberHost(2)
                 .ChangeMembershipAsync(
                     Principal.System,
                     new MembershipChange.ReplaceMember(1),
                     Eventually.DefaultTimeout
                 )
                 is null
-            || await GetHost(3)
+            || await GetMemberHost(3)
                 .ChangeMembershipAsync(
                     Principal.System,
                     new MembershipChange.ReplaceMember(1),
@@ -91,7 +92,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
 
         await StartMemberAsync(2, configuredMembers: 3);
         await StartMemberAsync(3, configuredMembers: 3);
-        await WaitForStateAsync(1, BootstrapState.DuplicateCluster);
+        await WaitForBootstrapStateAsync(1, BootstrapState.DuplicateCluster);
         await AssertStoppedAsync(1);
         Assert.Equal(2, await NextIdAsync(2));
 
@@ -111,11 +112,11 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
         await Eventually.TrueAsync("member 1 stops", async () =>
         {
             await SendHandshakeOfOlderClusterAsync(1);
-            return GetHost(1).BootstrapState == BootstrapState.DuplicateCluster;
+            return GetMemberHost(1).BootstrapState == BootstrapState.DuplicateCluster;
         });
         foreach (var id in new[] { 1, 2, 3 })
         {
-            await WaitForStateAsync(id, BootstrapState.DuplicateCluster);
+            await WaitForBootstrapStateAsync(id, BootstrapState.DuplicateCluster);
             await AssertStoppedAsync(id);
         }
     }
@@ -139,15 +140,15 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
             Enumerable
                 .Range(1, 2)
                 .All(id =>
-                    ((IPeerHost)GetHost(3)).BeginHandshake(new MemberId(id)).LastSeenIncarnation?.Incarnation > 0
+                    ((IPeerHost)GetMemberHost(3)).BeginHandshake(new MemberId(id)).LastSeenIncarnation?.Incarnation > 0
                 )
         );
         await StopAndWipeAsync(1);
         await StopAndWipeAsync(2);
         await StartMemberAsync(1, configuredMembers: 3, "orders");
         await StartMemberAsync(2, configuredMembers: 3, "orders");
-        await WaitForStateAsync(1, BootstrapState.DataLost);
-        await WaitForStateAsync(2, BootstrapState.DataLost);
+        await WaitForBootstrapStateAsync(1, BootstrapState.DataLost);
+        await WaitForBootstrapStateAsync(2, BootstrapState.DataLost);
     }
 
     [Fact]
@@ -184,7 +185,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
         _folder.Dispose();
     }
 
-    private MemberHost GetHost(int id) => _runningServers[id].Host;
+    private MemberHost GetMemberHost(int id) => _runningServers[id].MemberHost;
 
     /// <summary>Starts a member with <c>bootstrap</c> on, whose configuration lists the first few members.</summary>
     private async Task StartMemberAsync(
@@ -204,7 +205,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
             DiscoveryPeriod = discoveryPeriod,
             ElectionTimeoutMin = TimeSpan.FromMilliseconds(500),
             ElectionTimeoutMax = TimeSpan.FromMilliseconds(1500),
-            Tls = _tlsFiles,
+            TlsFiles = _tlsFiles,
         };
         _runningServers[id] = OrdoServer.Build(options, NullLoggerFactory.Instance);
         await _runningServers[id].StartAsync(Cancellation);
@@ -235,8 +236,8 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
         Directory.Delete(_members[id - 1].Data, recursive: true);
     }
 
-    private Task WaitForStateAsync(int id, BootstrapState state) =>
-        Eventually.TrueAsync($"member {id} is in the state {state}", () => GetHost(id).BootstrapState == state);
+    private Task WaitForBootstrapStateAsync(int id, BootstrapState state) =>
+        Eventually.TrueAsync($"member {id} is in the state {state}", () => GetMemberHost(id).BootstrapState == state);
 
     /// <summary>Retries with one idempotency key until the member issues a number.</summary>
     private async Task<long> NextIdAsync(int id, string? idempotencyKey = null)
@@ -245,18 +246,19 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
         CommandOutcome outcome = default;
         await Eventually.TrueAsync($"member {id} issues a number", async () =>
         {
-            outcome = await GetHost(id).SubmitAsync(Principal.System, command, session: null, TimeSpan.FromSeconds(5));
+            outcome = await GetMemberHost(id)
+                .SubmitAsync(Principal.System, command, session: null, TimeSpan.FromSeconds(5));
             return outcome.Failure is null;
         });
-        return outcome.Result.FirstValue;
+        return outcome.Result.FirstIdOrOffset;
     }
 
     private async Task AssertStoppedAsync(int id)
     {
-        var write = await GetHost(id)
+        var write = await GetMemberHost(id)
             .SubmitAsync(Principal.System, new NextIdsCommand("orders"), session: null, Eventually.DefaultTimeout);
         Assert.Contains("bootstrapped beside the existing", write.Failure?.Reason, StringComparison.Ordinal);
-        Assert.NotNull((await GetHost(id).ReadAsync(_ => true, local: true, Eventually.DefaultTimeout)).Failure);
+        Assert.NotNull((await GetMemberHost(id).ReadAsync(_ => true, local: true, Eventually.DefaultTimeout)).Failure);
     }
 
     /// <summary>Sends, without TLS, the handshake of an older cluster that has a leader and lists the member.</summary>
@@ -272,7 +274,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
             IsSecure: true
         )
         {
-            Origin = new ClusterOrigin(CreatedAtUnixMs: 1, IsBootstrapped: true),
+            ClusterOrigin = new ClusterOrigin(CreatedAtUnixMs: 1, WasCreatedByBootstrap: true),
             HasLeader = true,
         };
         var frame = new ByteWriter();
@@ -303,9 +305,9 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
         using var certificate = request.Create(ca, now.AddDays(-1), now.AddDays(1), serialNumber: [1]);
 
         var files = new TlsFilePaths(_folder["member.pem"], _folder["member.key"], _folder["ca.pem"]);
-        File.WriteAllText(files.Certificate, certificate.ExportCertificatePem());
-        File.WriteAllText(files.Key, key.ExportPkcs8PrivateKeyPem());
-        File.WriteAllText(files.Ca, ca.ExportCertificatePem());
+        File.WriteAllText(files.CertificatePath, certificate.ExportCertificatePem());
+        File.WriteAllText(files.KeyPath, key.ExportPkcs8PrivateKeyPem());
+        File.WriteAllText(files.CaPath, ca.ExportCertificatePem());
         return files;
     }
 }

@@ -14,7 +14,7 @@ public sealed class HttpFailureTests
         {
             ConfigureOptions = options => options with { RequestDeadline = ShortDeadline },
         };
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         var api = cluster.CreateClient(1);
         var unavailable = await api.PostAsync("/v1/sequences/a/next");
         Assert.Equal(
@@ -23,7 +23,7 @@ public sealed class HttpFailureTests
         );
         Assert.Contains("No leader", (string?)unavailable.Json["detail"], StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await api.GetAsync("/v1/sequences")).Status);
-        Assert.Equal("""{"sequences":[]}""", (await api.GetAsync("/v1/sequences?read=local")).Text);
+        Assert.Equal("""{"sequences":[]}""", (await api.GetAsync("/v1/sequences?read=local")).BodyText);
         var readiness = await api.GetAsync("/health/ready");
         Assert.Equal((HttpStatusCode.ServiceUnavailable, "not-ready"), (readiness.Status, readiness.ErrorCode));
         Assert.Equal(
@@ -51,7 +51,7 @@ public sealed class HttpFailureTests
                     RequestDeadline = TimeSpan.FromMinutes(1),
                 },
         };
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         var api = cluster.CreateClient(1);
         var requests = Enumerable.Range(0, 6).Select(_ => api.PostAsync("/v1/sequences/a/next")).ToList();
         var first = await Task.WhenAny(requests);
@@ -62,7 +62,7 @@ public sealed class HttpFailureTests
         );
         Assert.StartsWith("Busy: 5 commands wait", (string?)unavailable.Json["detail"], StringComparison.Ordinal);
 
-        await cluster.StartAsync(2);
+        await cluster.StartMemberAsync(2);
         var responses = await Task.WhenAll(requests.Where(task => task != first));
         Assert.Equal([1, 2, 3, 4, 5], responses.Select(response => (int)response.Json["first"]!).Order());
     }
@@ -82,16 +82,16 @@ public sealed class HttpFailureTests
                     ElectionTimeoutMax = 40 * ShortDeadline,
                 },
         };
-        await Task.WhenAll(cluster.StartAsync(1), cluster.StartAsync(2));
+        await Task.WhenAll(cluster.StartMemberAsync(1), cluster.StartMemberAsync(2));
         var leader = await WaitForLeaderAsync(cluster);
         var follower = 3 - leader;
-        await cluster.StopAsync(follower);
+        await cluster.StopMemberAsync(follower);
 
         var timedOut = await cluster.CreateClient(leader).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k"));
         Assert.Equal((HttpStatusCode.GatewayTimeout, "outcome-unknown"), (timedOut.Status, timedOut.ErrorCode));
         Assert.Contains("same key", (string?)timedOut.Json["detail"], StringComparison.Ordinal);
 
-        await cluster.StartAsync(follower);
+        await cluster.StartMemberAsync(follower);
         var retried = await RetryUntilOkAsync(() =>
             cluster.CreateClient(follower).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k"))
         );
@@ -106,7 +106,7 @@ public sealed class HttpFailureTests
     public async Task Every_member_serves_reads_and_writes()
     {
         await using var cluster = new TestCluster(3);
-        await Task.WhenAll(cluster.StartAsync(1), cluster.StartAsync(2), cluster.StartAsync(3));
+        await Task.WhenAll(cluster.StartMemberAsync(1), cluster.StartMemberAsync(2), cluster.StartMemberAsync(3));
         for (var id = 1; id <= 3; id++)
         {
             Assert.Equal(id, (int)(await cluster.CreateClient(id).PostAsync("/v1/sequences/a/next")).Json["first"]!);
@@ -119,7 +119,7 @@ public sealed class HttpFailureTests
     public async Task Concurrent_requests_with_one_key_on_all_members_get_the_same_id()
     {
         await using var cluster = new TestCluster(3);
-        await Task.WhenAll(cluster.StartAsync(1), cluster.StartAsync(2), cluster.StartAsync(3));
+        await Task.WhenAll(cluster.StartMemberAsync(1), cluster.StartMemberAsync(2), cluster.StartMemberAsync(3));
         await WaitForLeaderAsync(cluster);
         for (var round = 1; round <= 20; round++)
         {
@@ -153,7 +153,7 @@ public sealed class HttpFailureTests
 
             Assert.True(
                 response.Status is HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout,
-                response.Text
+                response.BodyText
             );
         }
     }

@@ -9,7 +9,7 @@ public sealed class ListeningMemberFixture : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        await _cluster.StartAsync(1);
+        await _cluster.StartMemberAsync(1);
         Api = _cluster.CreateClient(1);
     }
 

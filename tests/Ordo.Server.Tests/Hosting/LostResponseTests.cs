@@ -11,7 +11,7 @@ public sealed class LostResponseTests
     public async Task Ids_retried_after_a_lost_response_are_not_marked_as_replayed()
     {
         await using var cluster = new TestCluster(1);
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         var api = cluster.CreateClient(1);
         await using var proxy = new ResponseDroppingProxy(cluster.Members[0].ApiPort);
         await using var client = new OrdoClient(

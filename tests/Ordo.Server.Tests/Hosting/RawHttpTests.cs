@@ -123,7 +123,7 @@ public sealed class RawHttpTests
     public async Task An_OPTIONS_check_of_readiness_fails_without_a_quorum()
     {
         await using var cluster = new TestCluster(3);
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         var response = await SendRawAsync(cluster.Members[0].ApiPort, "OPTIONS /health/ready HTTP/1.0\r\n\r\n");
         Assert.StartsWith("HTTP/1.1 503 ", response, StringComparison.Ordinal);
     }
@@ -160,7 +160,7 @@ public sealed class RawHttpTests
         {
             ConfigureOptions = options => options with { MaxConnections = 2 },
         };
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         using var first = await ConnectAsync(cluster.Members[0]);
         using var second = await ConnectAsync(cluster.Members[0]);
         await AssertGetSucceedsAsync(first);
@@ -174,7 +174,7 @@ public sealed class RawHttpTests
     private static async Task<TestCluster> StartSingleMemberAsync()
     {
         var cluster = new TestCluster(1);
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         return cluster;
     }
 

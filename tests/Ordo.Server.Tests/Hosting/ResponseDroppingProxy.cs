@@ -11,15 +11,15 @@ internal sealed class ResponseDroppingProxy : IAsyncDisposable
 {
     private readonly int _memberPort;
     private readonly TcpListener _listener = new(IPAddress.Loopback, FreePorts.AllocateTcp());
-    private readonly CancellationTokenSource _stop = new();
-    private readonly Task _acceptLoop;
+    private readonly CancellationTokenSource _stopSource = new();
+    private readonly Task _acceptLoopTask;
     private TaskCompletionSource? _disconnectSignal;
 
     public ResponseDroppingProxy(int memberPort)
     {
         _memberPort = memberPort;
         _listener.Start();
-        _acceptLoop = AcceptAsync();
+        _acceptLoopTask = AcceptAsync();
     }
 
     public string Address => _listener.LocalEndpoint.ToString()!;
@@ -33,18 +33,18 @@ internal sealed class ResponseDroppingProxy : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync();
+        await _stopSource.CancelAsync();
         _listener.Dispose();
-        await _acceptLoop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _stop.Dispose();
+        await _acceptLoopTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _stopSource.Dispose();
     }
 
     private async Task AcceptAsync()
     {
         var connections = new List<Task>();
-        while (!_stop.IsCancellationRequested)
+        while (!_stopSource.IsCancellationRequested)
         {
-            connections.Add(ProxyConnectionAsync(await _listener.AcceptTcpClientAsync(_stop.Token)));
+            connections.Add(ProxyConnectionAsync(await _listener.AcceptTcpClientAsync(_stopSource.Token)));
         }
 
         await Task.WhenAll(connections);
@@ -54,10 +54,10 @@ internal sealed class ResponseDroppingProxy : IAsyncDisposable
     {
         using var client = accepted;
         using var upstream = new TcpClient();
-        await upstream.ConnectAsync(IPAddress.Loopback, _memberPort, _stop.Token);
+        await upstream.ConnectAsync(IPAddress.Loopback, _memberPort, _stopSource.Token);
         var (clientStream, upstreamStream) = (client.GetStream(), upstream.GetStream());
         await Task.WhenAny(
-            clientStream.CopyToAsync(upstreamStream, _stop.Token),
+            clientStream.CopyToAsync(upstreamStream, _stopSource.Token),
             ForwardResponsesAsync(upstreamStream, clientStream)
         );
     }
@@ -65,15 +65,15 @@ internal sealed class ResponseDroppingProxy : IAsyncDisposable
     private async Task ForwardResponsesAsync(NetworkStream source, NetworkStream destination)
     {
         var buffer = new byte[4096];
-        while (await source.ReadAsync(buffer, _stop.Token) is > 0 and var count)
+        while (await source.ReadAsync(buffer, _stopSource.Token) is > 0 and var count)
         {
             if (Volatile.Read(ref _disconnectSignal) is { } disconnectSignal)
             {
-                await disconnectSignal.Task.WaitAsync(_stop.Token);
+                await disconnectSignal.Task.WaitAsync(_stopSource.Token);
                 return;
             }
 
-            await destination.WriteAsync(buffer.AsMemory(0, count), _stop.Token);
+            await destination.WriteAsync(buffer.AsMemory(0, count), _stopSource.Token);
         }
     }
 }

@@ -23,7 +23,7 @@ public sealed class ReverseProxyTests
     {
         var cancellation = TestContext.Current.CancellationToken;
         await using var cluster = new TestCluster(1);
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         using var client = new TcpClient();
         await client.ConnectAsync("127.0.0.1", cluster.Members[0].ApiPort, cancellation);
         var stream = client.GetStream();

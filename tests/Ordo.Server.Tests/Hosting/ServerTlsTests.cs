@@ -34,8 +34,11 @@ public sealed class ServerTlsTests : IDisposable
             certificate.ExportCertificatePem() + "\n" + root.ExportCertificatePem(),
             _privateKey.ExportPkcs8PrivateKeyPem()
         );
-        await using var cluster = new TestCluster(1) { ConfigureOptions = options => options with { Tls = files } };
-        await cluster.StartAsync(1);
+        await using var cluster = new TestCluster(1)
+        {
+            ConfigureOptions = options => options with { TlsFiles = files },
+        };
+        await cluster.StartMemberAsync(1);
         var address = new Uri($"https://127.0.0.1:{cluster.Members[0].ApiPort}");
 
         using var client = new HttpClient(new SocketsHttpHandler { SslOptions = CreateSslOptions(root) })
@@ -110,17 +113,17 @@ public sealed class ServerTlsTests : IDisposable
         );
 
         AssertStartupFails(
-            new TlsFilePaths(_directory["none.pem"], WriteTlsFiles(pem, key).Key, ""),
+            new TlsFilePaths(_directory["none.pem"], WriteTlsFiles(pem, key).KeyPath, ""),
             "tls:certificate is ",
             "there is no such file."
         );
         AssertStartupFails(
-            new TlsFilePaths(WriteTlsFiles(pem, key).Certificate, _directory["none.pem"], ""),
+            new TlsFilePaths(WriteTlsFiles(pem, key).CertificatePath, _directory["none.pem"], ""),
             "tls:key is ",
             "there is no such file."
         );
         AssertStartupFails(
-            new TlsFilePaths(_directory.Path, WriteTlsFiles(pem, key).Key, ""),
+            new TlsFilePaths(_directory.Path, WriteTlsFiles(pem, key).KeyPath, ""),
             "tls:certificate is ",
             "it cannot be read: "
         );
@@ -144,7 +147,7 @@ public sealed class ServerTlsTests : IDisposable
         AssertStartupFails(
             WriteTlsFiles(pem, key) with
             {
-                Ca = _directory["none.pem"],
+                CaPath = _directory["none.pem"],
             },
             "tls:ca is ",
             "there is no such file."
@@ -199,8 +202,8 @@ public sealed class ServerTlsTests : IDisposable
 
         void ReplaceCertificate(string content)
         {
-            File.WriteAllText(files.Certificate, content);
-            File.SetLastWriteTimeUtc(files.Certificate, now.AddHours(1).UtcDateTime);
+            File.WriteAllText(files.CertificatePath, content);
+            File.SetLastWriteTimeUtc(files.CertificatePath, now.AddHours(1).UtcDateTime);
         }
     }
 
@@ -212,7 +215,7 @@ public sealed class ServerTlsTests : IDisposable
             MemberId = 1,
             Members = [.. TestCluster.CreateMembers(directory, 1)],
             DataDirectory = directory.Path,
-            Tls = files,
+            TlsFiles = files,
         };
         var failure = Assert.Throws<ServerStartException>(() => OrdoServer.Build(options, NullLoggerFactory.Instance));
         Assert.StartsWith(expectedPrefix, failure.Message, StringComparison.Ordinal);
@@ -224,8 +227,8 @@ public sealed class ServerTlsTests : IDisposable
     private TlsFilePaths WriteTlsFiles(string certificate, string key)
     {
         var files = new TlsFilePaths(_directory[$"{Guid.NewGuid()}.pem"], _directory[$"{Guid.NewGuid()}.pem"], "");
-        File.WriteAllText(files.Certificate, certificate);
-        File.WriteAllText(files.Key, key);
+        File.WriteAllText(files.CertificatePath, certificate);
+        File.WriteAllText(files.KeyPath, key);
         return files;
     }
 

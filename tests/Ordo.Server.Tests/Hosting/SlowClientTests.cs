@@ -30,7 +30,7 @@ public sealed class SlowClientTests
     public async Task HTTP2_request_with_a_zero_window_keeps_its_connection()
     {
         await using var cluster = new TestCluster(1);
-        var server = await cluster.StartAsync(1);
+        var server = await cluster.StartMemberAsync(1);
         Assert.Null(
             server.Services.GetRequiredService<IOptions<KestrelServerOptions>>().Value.Limits.MinResponseDataRate
         ); // Else Kestrel counts the time.

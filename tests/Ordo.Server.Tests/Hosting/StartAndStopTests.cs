@@ -36,7 +36,7 @@ public sealed class StartAndStopTests
     public async Task Data_directory_in_use_fails_startup()
     {
         await using var cluster = new TestCluster(1);
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         AssertOneLineError(Assert.Throws<ServerStartException>(() => cluster.BuildMember(1)), "in use");
     }
 
@@ -104,7 +104,7 @@ public sealed class StartAndStopTests
         AssertOneLineError(
             KestrelSetup.CreateBindException(
                 new SocketException((int)error),
-                cluster.GetOptions(1),
+                cluster.GetMemberOptions(1),
                 IPAddress.Loopback
             ),
             expectedText
@@ -115,9 +115,9 @@ public sealed class StartAndStopTests
     public async Task Corrupt_log_stops_the_member_with_a_one_line_error()
     {
         await using var cluster = new TestCluster(1);
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         await cluster.CreateClient(1).PostAsync("/v1/sequences/a/next");
-        await cluster.StopAsync(1);
+        await cluster.StopMemberAsync(1);
         var segment = Directory.GetFiles(cluster.Members[0].Data, "wal-*").Single();
         await using (var log = File.OpenWrite(segment))
         {
@@ -135,9 +135,9 @@ public sealed class StartAndStopTests
     public async Task Wiped_voter_stays_up_and_reports_why_it_is_not_ready()
     {
         await using var cluster = new TestCluster(3);
-        await Task.WhenAll(cluster.StartAsync(1), cluster.StartAsync(2));
+        await Task.WhenAll(cluster.StartMemberAsync(1), cluster.StartMemberAsync(2));
         Directory.Delete(cluster.Members[2].Data, recursive: true);
-        await using var wiped = OrdoServer.Build(cluster.GetOptions(3), NullLoggerFactory.Instance);
+        await using var wiped = OrdoServer.Build(cluster.GetMemberOptions(3), NullLoggerFactory.Instance);
         await wiped.StartAsync(TestContext.Current.CancellationToken);
         var api = cluster.CreateClient(3);
         TestResponse readiness;
@@ -149,7 +149,7 @@ public sealed class StartAndStopTests
 
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await api.PostAsync("/v1/sequences/a/next")).Status);
         Assert.Equal(HttpStatusCode.OK, (await api.GetAsync("/v1/cluster")).Status);
-        Assert.Contains("ordo_running 0", (await api.GetAsync("/metrics")).Text, StringComparison.Ordinal);
+        Assert.Contains("ordo_running 0", (await api.GetAsync("/metrics")).BodyText, StringComparison.Ordinal);
         Assert.False(wiped.Stopped.IsCompleted);
     }
 
@@ -159,9 +159,9 @@ public sealed class StartAndStopTests
         await using var cluster = new TestCluster(1);
         for (var id = 1; id <= 3; id++)
         {
-            var server = await cluster.StartAsync(1);
+            var server = await cluster.StartMemberAsync(1);
             Assert.Equal(id, (int)(await cluster.CreateClient(1).PostAsync("/v1/sequences/a/next")).Json["first"]!);
-            await cluster.StopAsync(1);
+            await cluster.StopMemberAsync(1);
             Assert.Null(await server.Stopped);
         }
     }
@@ -170,17 +170,17 @@ public sealed class StartAndStopTests
     public async Task In_flight_requests_get_a_response_when_the_member_stops()
     {
         await using var cluster = new TestCluster(3);
-        await Task.WhenAll(cluster.StartAsync(1), cluster.StartAsync(2), cluster.StartAsync(3));
+        await Task.WhenAll(cluster.StartMemberAsync(1), cluster.StartMemberAsync(2), cluster.StartMemberAsync(3));
         var api = cluster.CreateClient(1);
         await api.PostAsync("/v1/sequences/a/next");
         var requests = Enumerable.Range(0, 50).Select(_ => api.PostAsync("/v1/sequences/a/next")).ToList();
         await requests[0];
-        await cluster.StopAsync(1);
+        await cluster.StopMemberAsync(1);
         foreach (
             var response in (await Task.WhenAll(requests.Select(IgnoreConnectionErrorAsync))).OfType<TestResponse>()
         )
         {
-            Assert.True(response.Status == HttpStatusCode.OK || response.ErrorCode == "unavailable", response.Text);
+            Assert.True(response.Status == HttpStatusCode.OK || response.ErrorCode == "unavailable", response.BodyText);
         }
     }
 

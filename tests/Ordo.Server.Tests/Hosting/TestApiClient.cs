@@ -6,9 +6,9 @@ using System.Text.Json.Nodes;
 namespace Ordo.Server.Tests.Hosting;
 
 /// <summary>An answer: its status, its text, and the same as JSON.</summary>
-internal sealed record TestResponse(HttpStatusCode Status, string Text, HttpResponseMessage Response)
+internal sealed record TestResponse(HttpStatusCode Status, string BodyText, HttpResponseMessage Response)
 {
-    public JsonNode Json => JsonNode.Parse(Text)!;
+    public JsonNode Json => JsonNode.Parse(BodyText)!;
 
     public string? MediaType => Response.Content.Headers.ContentType?.MediaType;
 
@@ -22,7 +22,7 @@ internal sealed record TestResponse(HttpStatusCode Status, string Text, HttpResp
 /// <summary>Sends requests as tests write them: method, path, body, headers.</summary>
 internal sealed class TestApiClient(HttpClient client)
 {
-    public Uri Address => client.BaseAddress!;
+    public Uri BaseAddress => client.BaseAddress!;
 
     public Task<TestResponse> GetAsync(string path) => SendAsync("GET", path);
 

@@ -39,7 +39,7 @@ internal sealed class TestCluster : IAsyncDisposable
     private bool IsSingleMember => Members.Count == 1;
 
     /// <summary>The options of a member.</summary>
-    public OrdoMemberOptions GetOptions(int id) =>
+    public OrdoMemberOptions GetMemberOptions(int id) =>
         ConfigureOptions(
             new OrdoMemberOptions
             {
@@ -58,9 +58,9 @@ internal sealed class TestCluster : IAsyncDisposable
             }
         );
 
-    public OrdoServer BuildMember(int id) => OrdoServer.Build(GetOptions(id), NullLoggerFactory.Instance);
+    public OrdoServer BuildMember(int id) => OrdoServer.Build(GetMemberOptions(id), NullLoggerFactory.Instance);
 
-    public async Task<OrdoServer> StartAsync(int id)
+    public async Task<OrdoServer> StartMemberAsync(int id)
     {
         var server = BuildMember(id);
         _runningServers.Add(id, server);
@@ -69,7 +69,7 @@ internal sealed class TestCluster : IAsyncDisposable
         return server;
     }
 
-    public async Task StopAsync(int id)
+    public async Task StopMemberAsync(int id)
     {
         _runningServers.Remove(id, out var server);
         await server!.DisposeAsync();

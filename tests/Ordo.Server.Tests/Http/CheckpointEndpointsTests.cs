@@ -14,12 +14,12 @@ public sealed class CheckpointEndpointsTests
     public async Task Checkpoint_round_trips_and_replaces_trimmed_messages(string version)
     {
         await using var cluster = new TestCluster(1);
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         using var client = new HttpClient
         {
             DefaultRequestVersion = new Version(version),
             DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
-            BaseAddress = cluster.CreateClient(1).Address,
+            BaseAddress = cluster.CreateClient(1).BaseAddress,
         };
         var api = new TestApiClient(client);
         await api.PutAsync("/v1/topics/state", """{"maxMessages":2}""");
@@ -46,9 +46,9 @@ public sealed class CheckpointEndpointsTests
     public async Task Rejects_a_checkpoint_that_is_too_large_or_for_an_unknown_topic()
     {
         await using var cluster = new TestCluster(1);
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         using var handler = new SocketsHttpHandler { Expect100ContinueTimeout = Eventually.DefaultTimeout };
-        using var client = new HttpClient(handler) { BaseAddress = cluster.CreateClient(1).Address };
+        using var client = new HttpClient(handler) { BaseAddress = cluster.CreateClient(1).BaseAddress };
         Assert.Equal(HttpStatusCode.NotFound, await SaveCheckpointAsync(client, "unknown", 1, [1]));
         Assert.Equal(
             "topic-not-found",

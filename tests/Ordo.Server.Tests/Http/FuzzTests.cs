@@ -46,7 +46,7 @@ public sealed class FuzzTests
                 out var problem
             );
             Assert.True(
-                isParsed ? command.Validate() is null : problem.Status == 400,
+                isParsed ? command.Validate() is null : problem.StatusCode == 400,
                 $"Seed {seed}: {Encoding.Latin1.GetString(body)}"
             );
         }
@@ -58,7 +58,7 @@ public sealed class FuzzTests
         var seed = TestSeed.Get();
         var random = new Random(seed);
         await using var cluster = new TestCluster(1);
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         for (var i = 0; i < RequestIterations; i++)
         {
             var request = Mutate(random, ValidRequests[random.Next(ValidRequests.Length)]);

@@ -31,7 +31,7 @@ public sealed class GeneralEndpointTests(SingleMemberFixture member) : IClassFix
     {
         await _api.PostAsync("/v1/sequences/healthy/next");
         var response = await _api.GetAsync(path);
-        Assert.Equal((HttpStatusCode.OK, expectedBody), (response.Status, response.Text));
+        Assert.Equal((HttpStatusCode.OK, expectedBody), (response.Status, response.BodyText));
     }
 
     [Theory]

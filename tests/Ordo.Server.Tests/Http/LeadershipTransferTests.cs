@@ -8,7 +8,7 @@ namespace Ordo.Server.Tests.Http;
 /// <summary>An operator has another member lead.</summary>
 public sealed class LeadershipTransferTests
 {
-    private const string TransferPath = "/v1/cluster/transfer-leader";
+    private const string TransferLeaderPath = "/v1/cluster/transfer-leader";
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -16,18 +16,20 @@ public sealed class LeadershipTransferTests
     public async Task Only_the_leader_transfers_leadership_to_the_requested_member()
     {
         await using var cluster = new Hosting.TestCluster(3);
-        await Task.WhenAll(Enumerable.Range(1, 3).Select(cluster.StartAsync));
+        await Task.WhenAll(Enumerable.Range(1, 3).Select(cluster.StartMemberAsync));
         await cluster.CreateClient(1).PostAsync("/v1/sequences/a/next");
         var leader = (int)(await cluster.CreateClient(1).GetAsync("/v1/cluster")).Json["leader"]!;
         var (other, third) = ((leader % 3) + 1, ((leader + 1) % 3) + 1);
 
-        var rejected = await cluster.CreateClient(other).SendAsync("POST", TransferPath, "{}");
+        var rejected = await cluster.CreateClient(other).SendAsync("POST", TransferLeaderPath, "{}");
         Assert.Equal((HttpStatusCode.ServiceUnavailable, "not-leader"), (rejected.Status, rejected.ErrorCode));
-        var transferred = await cluster.CreateClient(leader).SendAsync("POST", TransferPath, $$"""{"to":{{other}}}""");
-        Assert.Equal((HttpStatusCode.OK, $$"""{"leader":{{other}}}"""), (transferred.Status, transferred.Text));
+        var transferred = await cluster
+            .CreateClient(leader)
+            .SendAsync("POST", TransferLeaderPath, $$"""{"to":{{other}}}""");
+        Assert.Equal((HttpStatusCode.OK, $$"""{"leader":{{other}}}"""), (transferred.Status, transferred.BodyText));
         Assert.Equal(HttpStatusCode.OK, (await cluster.CreateClient(leader).PostAsync("/v1/sequences/a/next")).Status);
 
-        using var channel = GrpcChannel.ForAddress(cluster.CreateClient(other).Address);
+        using var channel = GrpcChannel.ForAddress(cluster.CreateClient(other).BaseAddress);
         var client = new Protocol.V1.Cluster.ClusterClient(channel);
         Assert.Equal(
             (uint)third,
@@ -54,15 +56,15 @@ public sealed class LeadershipTransferTests
     public async Task Leadership_can_be_transferred_to_a_replaced_member_and_away_from_it()
     {
         await using var cluster = new Hosting.TestCluster(3);
-        await Task.WhenAll(Enumerable.Range(1, 3).Select(cluster.StartAsync));
+        await Task.WhenAll(Enumerable.Range(1, 3).Select(cluster.StartMemberAsync));
         Hosting.TestApiClient[] members = [cluster.CreateClient(1), cluster.CreateClient(2), cluster.CreateClient(3)];
-        await cluster.StopAsync(3);
+        await cluster.StopMemberAsync(3);
         Directory.Delete(cluster.Members[2].Data, recursive: true);
         await PostUntilAcceptedAsync(members[..2], "/v1/cluster/members", """{"replace":3}""");
-        await cluster.StartAsync(3);
+        await cluster.StartMemberAsync(3);
 
-        await PostUntilAcceptedAsync(members, TransferPath, """{"to":3}""");
-        await PostUntilAcceptedAsync(members, TransferPath, """{"to":1}""");
+        await PostUntilAcceptedAsync(members, TransferLeaderPath, """{"to":3}""");
+        await PostUntilAcceptedAsync(members, TransferLeaderPath, """{"to":1}""");
     }
 
     [Theory]
@@ -72,7 +74,7 @@ public sealed class LeadershipTransferTests
     public async Task Adding_a_member_at_an_impossible_address_is_rejected(string hostPart, int repetitions)
     {
         await using var cluster = new Hosting.TestCluster(1);
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         var host = string.Concat(Enumerable.Repeat(hostPart, repetitions));
         var response = await cluster
             .CreateClient(1)
@@ -92,11 +94,11 @@ public sealed class LeadershipTransferTests
     )
     {
         await using var cluster = new Hosting.TestCluster(1);
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         await cluster.CreateClient(1).PostAsync("/v1/sequences/a/next");
-        var response = await cluster.CreateClient(1).SendAsync("POST", TransferPath, body);
+        var response = await cluster.CreateClient(1).SendAsync("POST", TransferLeaderPath, body);
         Assert.Equal(status, response.Status);
-        Assert.Contains(expectedText, response.Text, StringComparison.Ordinal);
+        Assert.Contains(expectedText, response.BodyText, StringComparison.Ordinal);
     }
 
     /// <summary>Sends a request to the members in turn until the leader accepts it.</summary>

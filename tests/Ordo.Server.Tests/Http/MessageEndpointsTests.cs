@@ -14,10 +14,10 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     {
         Assert.Equal(
             """{"name":"letters","offset":1}""",
-            (await PublishAsync("letters", "a \"quoted\"\nword", "text/plain")).Text
+            (await PublishAsync("letters", "a \"quoted\"\nword", "text/plain")).BodyText
         );
-        Assert.Equal("""{"name":"letters","offset":2}""", (await PublishAsync("letters", """{"a":1}""")).Text);
-        Assert.Equal("""{"name":"letters","offset":3}""", (await PublishAsync("letters", "", "")).Text);
+        Assert.Equal("""{"name":"letters","offset":2}""", (await PublishAsync("letters", """{"a":1}""")).BodyText);
+        Assert.Equal("""{"name":"letters","offset":3}""", (await PublishAsync("letters", "", "")).BodyText);
         var page = (await _api.GetAsync("/v1/topics/letters/messages")).Json;
         Assert.Equal(["a \"quoted\"\nword", """{"a":1}""", ""], GetMessageTexts(page));
         Assert.Equal(
@@ -56,7 +56,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
         var first = await PublishAsync("keyed", "x", "", ("Idempotency-Key", "k"));
         Assert.Equal((1, null), ((int)first.Json["offset"]!, first.GetHeader("Ordo-Repeated")));
         var retry = await PublishAsync("keyed", "x", "", ("Idempotency-Key", "k"));
-        Assert.Equal((first.Text, "true"), (retry.Text, retry.GetHeader("Ordo-Repeated")));
+        Assert.Equal((first.BodyText, "true"), (retry.BodyText, retry.GetHeader("Ordo-Repeated")));
         Assert.NotNull(first.Json["keyExpires"]);
         Assert.Equal(
             (HttpStatusCode.UnprocessableEntity, "key-reused"),
@@ -87,7 +87,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
             "one\r\n\nthree\nfour",
             "text/plain"
         );
-        Assert.Equal("""{"name":"lines","offset":1}""", response.Text);
+        Assert.Equal("""{"name":"lines","offset":1}""", response.BodyText);
         Assert.Equal(
             ["one", "", "three", "four"],
             GetMessageTexts((await _api.GetAsync("/v1/topics/lines/messages")).Json)
@@ -129,12 +129,12 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
         {
             ConfigureOptions = options => options with { MaxBodyBytes = 1024 },
         };
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         using var client = new HttpClient
         {
             DefaultRequestVersion = new Version(version),
             DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
-            BaseAddress = cluster.CreateClient(1).Address,
+            BaseAddress = cluster.CreateClient(1).BaseAddress,
         };
         var api = new TestApiClient(client);
         Assert.Equal(
@@ -163,7 +163,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
         var topicId = (await _api.GetAsync("/v1/topics/paged")).Json["id"];
         Assert.Equal(
             $$"""{"messages":[],"next":6,"cursor":"{{topicId}}-5"}""",
-            (await _api.GetAsync("/v1/topics/paged/messages?from=6&wait=1ms")).Text
+            (await _api.GetAsync("/v1/topics/paged/messages?from=6&wait=1ms")).BodyText
         );
         Assert.Equal("local", (await _api.GetAsync("/v1/topics/paged/messages?read=local")).GetHeader("Ordo-Read"));
     }
@@ -181,7 +181,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     public async Task Long_poll_returns_503_when_the_member_stops()
     {
         await using var cluster = new TestCluster(1);
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         var api = cluster.CreateClient(1);
         await api.PutAsync("/v1/topics/quiet", "{}");
         using var connection = await RawTcpConnection.ConnectAsync(
@@ -191,9 +191,9 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
             "GET /v1/topics/quiet/messages?wait=5m&consumer=reader&from=1 HTTP/1.1\r\nHost: localhost\r\n\r\n"
         );
         await Eventually.TrueAsync("the place is kept, and it waits", async () =>
-            (await api.GetAsync("/v1/topics/quiet")).Text.Contains("\"reader\":1", StringComparison.Ordinal)
+            (await api.GetAsync("/v1/topics/quiet")).BodyText.Contains("\"reader\":1", StringComparison.Ordinal)
         );
-        await cluster.StopAsync(1);
+        await cluster.StopMemberAsync(1);
         Assert.StartsWith("HTTP/1.1 503 ", await connection.ReceiveAsync(13), StringComparison.Ordinal);
     }
 

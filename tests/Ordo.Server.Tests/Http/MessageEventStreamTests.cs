@@ -20,7 +20,7 @@ public sealed class MessageEventStreamTests
     public async Task Streams_messages_and_resumes_after_the_last_event_ID()
     {
         await using var cluster = new TestCluster(1);
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         var api = cluster.CreateClient(1);
         await api.SendAsync("POST", "/v1/topics/live/messages", "one\ntwo", "text/plain");
         var topicId = (await api.GetAsync("/v1/topics/live")).Json["id"]!.ToJsonString();
@@ -44,7 +44,7 @@ public sealed class MessageEventStreamTests
             $"{topicId}-2"
         );
         Assert.Equal($"id: {topicId}-3", (await resumed.ReadEventAsync())[0]);
-        await cluster.StopAsync(1);
+        await cluster.StopMemberAsync(1);
         Assert.Equal([$"id: {topicId}-3"], (await stream.ReadEventAsync())[..1]);
         Assert.Empty(await stream.ReadEventAsync()); // The end.
         Assert.Empty(await resumed.ReadEventAsync());
@@ -54,7 +54,7 @@ public sealed class MessageEventStreamTests
     public async Task Offset_out_of_range_ends_the_stream_with_a_resumable_event_ID()
     {
         await using var cluster = new TestCluster(1);
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         var api = cluster.CreateClient(1);
         await api.PutAsync("/v1/topics/short", """{"maxMessages":1}""");
         await api.SendAsync("POST", "/v1/topics/short/messages?lines=true", "1\n2\n3", "text/plain");
@@ -91,7 +91,7 @@ public sealed class MessageEventStreamTests
     public async Task A_stream_waits_for_a_topic_that_does_not_exist_yet()
     {
         await using var cluster = new TestCluster(1);
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         var api = cluster.CreateClient(1);
         using var stream = await ServerSentEventReader.OpenAsync(api, "/v1/topics/later/messages");
         await api.SendAsync("POST", "/v1/topics/later/messages", "one", "text/plain");
@@ -102,7 +102,7 @@ public sealed class MessageEventStreamTests
     public async Task A_stream_identifies_its_topic_before_the_first_message()
     {
         await using var cluster = new TestCluster(1);
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         var api = cluster.CreateClient(1);
         await api.SendAsync("POST", "/v1/topics/t/messages", "old", "text/plain");
         using var stream = await ServerSentEventReader.OpenAsync(api, "/v1/topics/t/messages?from=2");
@@ -139,7 +139,7 @@ public sealed class MessageEventStreamTests
             headers: [.. headers, ("Accept", "text/event-stream")]
         );
         Assert.Equal((HttpStatusCode.OK, "text/event-stream"), (stream.Status, stream.MediaType));
-        Assert.StartsWith("retry: 1000\n", stream.Text, StringComparison.Ordinal);
+        Assert.StartsWith("retry: 1000\n", stream.BodyText, StringComparison.Ordinal);
 
         var page = await api.SendAsync("GET", "/v1/topics/t/messages", headers: headers);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, page.Status);
@@ -209,7 +209,7 @@ public sealed class MessageEventStreamTests
     public async Task HEAD_request_completes_without_streaming()
     {
         await using var cluster = new TestCluster(1);
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         await cluster.CreateClient(1).PutAsync("/v1/topics/quiet", "{}");
         var response = await cluster
             .CreateClient(1)
@@ -225,7 +225,7 @@ public sealed class MessageEventStreamTests
             string? lastEventId = null
         )
         {
-            var client = new HttpClient { BaseAddress = api.Address };
+            var client = new HttpClient { BaseAddress = api.BaseAddress };
             client.DefaultRequestHeaders.Add("Accept", "text/event-stream");
             client.DefaultRequestHeaders.Add("Last-Event-ID", lastEventId is null ? [] : [lastEventId]);
             var response = await client.GetAsync(

@@ -16,16 +16,16 @@ public sealed class NextEndpointTests(SingleMemberFixture member) : IClassFixtur
     {
         Assert.Equal(
             """{"name":"plain","first":1,"last":1}""",
-            (await _api.PostAsync("/v1/sequences/plain/next")).Text
+            (await _api.PostAsync("/v1/sequences/plain/next")).BodyText
         );
         Assert.Equal(
             """{"name":"plain","first":2,"last":6}""",
-            (await _api.PostAsync("/v1/sequences/plain/next?count=5")).Text
+            (await _api.PostAsync("/v1/sequences/plain/next?count=5")).BodyText
         );
         var third = await _api.PostAsync("/v1/sequences/plain/next");
-        Assert.Equal("""{"name":"plain","first":7,"last":7}""", third.Text);
+        Assert.Equal("""{"name":"plain","first":7,"last":7}""", third.BodyText);
         Assert.Equal((HttpStatusCode.OK, "application/json"), (third.Status, third.MediaType));
-        Assert.Equal(third.Text.Length, third.Response.Content.Headers.ContentLength);
+        Assert.Equal(third.BodyText.Length, third.Response.Content.Headers.ContentLength);
     }
 
     [Theory]
@@ -148,7 +148,7 @@ public sealed class NextEndpointTests(SingleMemberFixture member) : IClassFixtur
         );
         Assert.Equal(
             """{"name":"last","first":9223372036854775806,"last":9223372036854775807}""",
-            (await _api.PostAsync("/v1/sequences/last/next?count=2")).Text
+            (await _api.PostAsync("/v1/sequences/last/next?count=2")).BodyText
         );
         var response = await _api.PostAsync("/v1/sequences/last/next");
         AssertProblem(
@@ -164,7 +164,7 @@ public sealed class NextEndpointTests(SingleMemberFixture member) : IClassFixtur
     {
         var first = await _api.PostAsync("/v1/sequences/keyed/next?count=3", (IdempotencyKeyHeader, "order-17"));
         var retry = await _api.PostAsync("/v1/sequences/keyed/next?count=3", (IdempotencyKeyHeader, "order-17"));
-        Assert.Equal(first.Text, retry.Text);
+        Assert.Equal(first.BodyText, retry.BodyText);
         Assert.Equal((null, "true"), (first.GetHeader("Ordo-Repeated"), retry.GetHeader("Ordo-Repeated")));
         Assert.Equal(4, (long)(await _api.PostAsync("/v1/sequences/keyed/next")).Json["first"]!);
     }
@@ -179,7 +179,7 @@ public sealed class NextEndpointTests(SingleMemberFixture member) : IClassFixtur
         Assert.InRange(expires, before.AddSeconds(59), DateTimeOffset.UtcNow.AddSeconds(61));
         Assert.Matches(
             """^\{"name":"short","first":1,"last":1,"keyExpires":"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z"\}$""",
-            response.Text
+            response.BodyText
         );
     }
 
@@ -310,24 +310,28 @@ public sealed class NextEndpointTests(SingleMemberFixture member) : IClassFixtur
     {
         Assert.Equal(
             """{"name":"said","first":1,"last":1}""",
-            (await _api.SendAsync("POST", "/v1/sequences/said/next", "{}")).Text
+            (await _api.SendAsync("POST", "/v1/sequences/said/next", "{}")).BodyText
         );
         Assert.Equal(
             """{"name":"said","first":2,"last":4}""",
-            (await _api.SendAsync("POST", "/v1/sequences/said/next", """{"count":3,"key":null}""")).Text
+            (await _api.SendAsync("POST", "/v1/sequences/said/next", """{"count":3,"key":null}""")).BodyText
         );
         var first = await _api.SendAsync(
             "POST",
             "/v1/sequences/said/next",
             """{"count":3,"create":true,"key":"order-17"}"""
         );
-        Assert.StartsWith("""{"name":"said","first":5,"last":7,"keyExpires":""", first.Text, StringComparison.Ordinal);
-        Assert.Equal(
-            first.Text,
-            (await _api.PostAsync("/v1/sequences/said/next?count=3", (IdempotencyKeyHeader, "order-17"))).Text
+        Assert.StartsWith(
+            """{"name":"said","first":5,"last":7,"keyExpires":""",
+            first.BodyText,
+            StringComparison.Ordinal
         );
         Assert.Equal(
-            first.Text,
+            first.BodyText,
+            (await _api.PostAsync("/v1/sequences/said/next?count=3", (IdempotencyKeyHeader, "order-17"))).BodyText
+        );
+        Assert.Equal(
+            first.BodyText,
             (
                 await _api.SendAsync(
                     "POST",
@@ -335,7 +339,7 @@ public sealed class NextEndpointTests(SingleMemberFixture member) : IClassFixtur
                     """{"count":3,"key":"order-17"}""",
                     headers: (IdempotencyKeyHeader, "order-17")
                 )
-            ).Text
+            ).BodyText
         );
         Assert.Equal(
             "sequence-not-found",

@@ -20,15 +20,15 @@ public sealed class RegisterEndpointsTests(SingleMemberFixture member) : IClassF
                 HttpStatusCode.Created,
                 """{"name":"invoices","last":0,"step":1,"keyRetentionMs":604800000,"format":"INV-{yyyy}-{id:00000}","period":"year","yearBegins":"07-01","chronological":false,"formats":[{"from":null,"format":"INV-{yyyy}-{id:00000}"}],"periods":[]}"""
             ),
-            (created.Status, created.Text)
+            (created.Status, created.BodyText)
         );
         Assert.Equal(
             """{"name":"invoices","first":1,"last":1,"text":"INV-2026-00001","date":"2026-12-31"}""",
-            (await _api.PostAsync("/v1/sequences/invoices/next?date=2026-12-31")).Text
+            (await _api.PostAsync("/v1/sequences/invoices/next?date=2026-12-31")).BodyText
         );
         Assert.Equal(
             """{"name":"invoices","first":2,"last":3,"text":"INV-2026-00002","texts":["INV-2026-00002","INV-2026-00003"],"date":"2027-06-30"}""",
-            (await NextAsync("""{"date":"2027-06-30","count":2}""")).Text
+            (await NextAsync("""{"date":"2027-06-30","count":2}""")).BodyText
         );
         var periods = (await _api.GetAsync("/v1/sequences/invoices")).Json["periods"]!;
         Assert.Equal(
@@ -59,7 +59,7 @@ public sealed class RegisterEndpointsTests(SingleMemberFixture member) : IClassF
     {
         await CreateRegisterAsync("voided");
         await NextAsync("""{"date":"2026-12-31","key":"order-1"}""", "voided");
-        Assert.Equal("""{"name":"voided","number":"V-2026-1","id":1}""", (await VoidNumberAsync("1")).Text);
+        Assert.Equal("""{"name":"voided","number":"V-2026-1","id":1}""", (await VoidNumberAsync("1")).BodyText);
         Assert.Equal(
             (HttpStatusCode.Conflict, "number-voided"),
             GetStatusAndCode(await VoidNumberAsync("\"V-2026-1\""))
@@ -79,8 +79,8 @@ public sealed class RegisterEndpointsTests(SingleMemberFixture member) : IClassF
             "/v1/sequences/voided/register?from=2026-12-01&to=1",
             headers: ("Accept", "text/csv")
         );
-        Assert.Equal(("text/csv", 2), (csv.MediaType, csv.Text.TrimEnd().Split('\n').Length));
-        Assert.EndsWith(",\"no, \"\"paid\"\"\"\n", csv.Text, StringComparison.Ordinal);
+        Assert.Equal(("text/csv", 2), (csv.MediaType, csv.BodyText.TrimEnd().Split('\n').Length));
+        Assert.EndsWith(",\"no, \"\"paid\"\"\"\n", csv.BodyText, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -96,7 +96,7 @@ public sealed class RegisterEndpointsTests(SingleMemberFixture member) : IClassF
         await _api.SendAsync("POST", $"/v1/sequences/{name}/void", $$"""{"number":1,"reason":"{{text}}"}""");
 
         var csv = await _api.SendAsync("GET", $"/v1/sequences/{name}/register", headers: ("Accept", "text/csv"));
-        var cells = csv.Text.Split('\n')[1].Split(',');
+        var cells = csv.BodyText.Split('\n')[1].Split(',');
         Assert.Equal(($"'{text}", $"'{text}"), (cells[5], cells[7]));
         Assert.Equal(text, StateMachine.CsvFormulaEscaper.Unescape(cells[5]));
     }
@@ -132,7 +132,7 @@ public sealed class RegisterEndpointsTests(SingleMemberFixture member) : IClassF
             $$"""{"above":["V-2026-{{last}}","V-2027-{{last}}"]}"""
         );
 
-        Assert.True(released.Response.IsSuccessStatusCode, released.Text);
+        Assert.True(released.Response.IsSuccessStatusCode, released.BodyText);
         Assert.Equal(HttpStatusCode.OK, (await _api.GetAsync($"{path}/register")).Status);
     }
 
@@ -160,7 +160,7 @@ public sealed class RegisterEndpointsTests(SingleMemberFixture member) : IClassF
                     "/v1/sequences/archived/archive",
                     $$"""{"position":{{register.GetHeader("Ordo-Position")}}}"""
                 )
-            ).Text
+            ).BodyText
         );
         Assert.Equal(
             1001,

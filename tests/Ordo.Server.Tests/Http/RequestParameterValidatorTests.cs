@@ -51,7 +51,7 @@ public sealed class RequestParameterValidatorTests(SingleMemberFixture member) :
             var response = await _api.SendAsync(method, path, headers: ("Idempotency-Key", "k"));
             if (acceptsIdempotencyKey || method == "GET")
             {
-                Assert.DoesNotContain("Idempotency-Key", response.Text, StringComparison.Ordinal);
+                Assert.DoesNotContain("Idempotency-Key", response.BodyText, StringComparison.Ordinal);
             }
             else
             {

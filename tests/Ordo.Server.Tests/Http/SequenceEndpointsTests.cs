@@ -20,7 +20,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
         var created = await _api.PutAsync("/v1/sequences/fives", """{"start":10,"step":5}""");
         Assert.Equal(
             (HttpStatusCode.Created, """{"name":"fives","last":5,"step":5,"keyRetentionMs":604800000}"""),
-            (created.Status, created.Text)
+            (created.Status, created.BodyText)
         );
         Assert.Equal("/v1/sequences/fives", created.GetHeader("Location"));
         Assert.Equal(
@@ -29,11 +29,11 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
         );
         Assert.Equal(
             """{"name":"fives","first":10,"last":20}""",
-            (await _api.PostAsync("/v1/sequences/fives/next?count=3")).Text
+            (await _api.PostAsync("/v1/sequences/fives/next?count=3")).BodyText
         );
         Assert.Equal(
             """{"name":"fives","last":20,"step":5,"keyRetentionMs":604800000}""",
-            (await _api.GetAsync("/v1/sequences/fives")).Text
+            (await _api.GetAsync("/v1/sequences/fives")).BodyText
         );
     }
 
@@ -145,7 +145,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
     {
         await _api.PostAsync("/v1/sequences/gone/next?count=5");
         var removed = await _api.DeleteAsync("/v1/sequences/gone");
-        Assert.Equal((HttpStatusCode.NoContent, ""), (removed.Status, removed.Text));
+        Assert.Equal((HttpStatusCode.NoContent, ""), (removed.Status, removed.BodyText));
         Assert.Equal(
             (HttpStatusCode.NotFound, "sequence-not-found"),
             (
@@ -167,7 +167,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
                 HttpStatusCode.Created,
                 """{"name":"gone","last":0,"step":1,"keyRetentionMs":604800000,"removedNext":6}"""
             ),
-            (created.Status, created.Text)
+            (created.Status, created.BodyText)
         );
         Assert.Equal(1, (long)(await _api.PostAsync("/v1/sequences/gone/next")).Json["first"]!);
     }
@@ -179,9 +179,9 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
         var updated = await _api.SendAsync("PATCH", "/v1/sequences/kept", """{"keyRetentionMs":2592000000}""");
         Assert.Equal(
             (HttpStatusCode.OK, """{"name":"kept","last":0,"step":1,"keyRetentionMs":2592000000}"""),
-            (updated.Status, updated.Text)
+            (updated.Status, updated.BodyText)
         );
-        Assert.Equal(updated.Text, (await _api.GetAsync("/v1/sequences/kept")).Text);
+        Assert.Equal(updated.BodyText, (await _api.GetAsync("/v1/sequences/kept")).BodyText);
         Assert.Equal(HttpStatusCode.OK, (await _api.PutAsync("/v1/sequences/kept", "{}")).Status);
         Assert.Equal(
             "sequence-not-found",
@@ -230,8 +230,8 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
     public async Task List_is_empty_without_sequences()
     {
         await using var cluster = new TestCluster(1);
-        await cluster.StartAsync(1);
-        Assert.Equal("""{"sequences":[]}""", (await cluster.CreateClient(1).GetAsync("/v1/sequences")).Text);
+        await cluster.StartMemberAsync(1);
+        Assert.Equal("""{"sequences":[]}""", (await cluster.CreateClient(1).GetAsync("/v1/sequences")).BodyText);
     }
 
     [Fact]

@@ -13,8 +13,8 @@ public sealed class SessionEndpointsTests(SingleMemberFixture member) : IClassFi
         var session = await OpenSessionAsync();
         var first = await NextAsync("once", session, requestNumber: 1, lowestPending: 1);
         var retry = await NextAsync("once", session, requestNumber: 1, lowestPending: 1);
-        Assert.Equal("""{"name":"once","first":1,"last":1}""", first.Text);
-        Assert.Equal(first.Text, retry.Text);
+        Assert.Equal("""{"name":"once","first":1,"last":1}""", first.BodyText);
+        Assert.Equal(first.BodyText, retry.BodyText);
         Assert.Equal((null, null), (first.GetHeader("Ordo-Repeated"), retry.GetHeader("Ordo-Repeated")));
         Assert.Equal(2, (long)(await NextAsync("once", session, requestNumber: 2, lowestPending: 1)).Json["first"]!);
     }

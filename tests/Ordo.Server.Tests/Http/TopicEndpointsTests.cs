@@ -18,11 +18,11 @@ public sealed partial class TopicEndpointsTests(SingleMemberFixture member) : IC
         Assert.Equal((HttpStatusCode.Created, "/v1/topics/news"), (created.Status, created.GetHeader("Location")));
         Assert.Equal(
             """{"name":"news","id":N,"first":1,"last":0,"bytes":0,"limits":{"maxMessages":3,"maxBytes":0,"maxAgeMs":60000,"onlyCovered":false},"checkpoint":0,"readers":{}}""",
-            TopicIdRegex().Replace(created.Text, "\"id\":N")
+            TopicIdRegex().Replace(created.BodyText, "\"id\":N")
         );
         var retry = await _api.PutAsync("/v1/topics/news", """{"maxMessages":3,"maxAgeMs":60000}""");
-        Assert.Equal((HttpStatusCode.OK, created.Text), (retry.Status, retry.Text));
-        Assert.Equal(created.Text, (await _api.GetAsync("/v1/topics/news")).Text);
+        Assert.Equal((HttpStatusCode.OK, created.BodyText), (retry.Status, retry.BodyText));
+        Assert.Equal(created.BodyText, (await _api.GetAsync("/v1/topics/news")).BodyText);
         Assert.Equal("configuration-mismatch", (await _api.PutAsync("/v1/topics/news", "{}")).ErrorCode);
     }
 

@@ -47,7 +47,7 @@ public sealed class TwoMemberTlsFixture : IAsyncLifetime
             ConfigureOptions = options =>
                 options with
                 {
-                    Tls = new TlsFilePaths(_folder["certificate.pem"], _folder["key.pem"], ""),
+                    TlsFiles = new TlsFilePaths(_folder["certificate.pem"], _folder["key.pem"], ""),
                 },
         };
     }
@@ -57,7 +57,7 @@ public sealed class TwoMemberTlsFixture : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        await Task.WhenAll(_cluster.StartAsync(1), _cluster.StartAsync(2));
+        await Task.WhenAll(_cluster.StartMemberAsync(1), _cluster.StartMemberAsync(2));
         using var response = await _client.PostAsync(
             GetUri(1, "/v1/sequences/mine/next"),
             content: null,

@@ -39,7 +39,7 @@ public sealed partial class MetricsTests(SingleMemberFixture member) : IClassFix
             "text/plain; version=0.0.4; charset=utf-8",
             response.Response.Content.Headers.ContentType!.ToString()
         );
-        foreach (var line in response.Text.Split('\n', StringSplitOptions.RemoveEmptyEntries))
+        foreach (var line in response.BodyText.Split('\n', StringSplitOptions.RemoveEmptyEntries))
         {
             Assert.Matches(MetricLineRegex(), line);
         }
@@ -56,7 +56,7 @@ public sealed partial class MetricsTests(SingleMemberFixture member) : IClassFix
         var plainResponse = await _api.GetAsync("/metrics");
         var preferred = await _api.SendAsync("GET", "/metrics", headers: ("Accept", Accept));
         Assert.Equal("application/openmetrics-text", preferred.MediaType);
-        Assert.Empty(GetMetricNames(plainResponse.Text).Except(GetMetricNames(preferred.Text)));
+        Assert.Empty(GetMetricNames(plainResponse.BodyText).Except(GetMetricNames(preferred.BodyText)));
 
         static IEnumerable<string> GetMetricNames(string text) =>
             text.Split('\n', StringSplitOptions.RemoveEmptyEntries)
@@ -66,7 +66,7 @@ public sealed partial class MetricsTests(SingleMemberFixture member) : IClassFix
 
     private async Task<Dictionary<string, double>> ReadMetricsAsync() =>
         (await _api.GetAsync("/metrics"))
-            .Text.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .BodyText.Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Where(line => line[0] != '#')
             .Select(line => line.Split(' '))
             .ToDictionary(parts => parts[0], parts => double.Parse(parts[1], CultureInfo.InvariantCulture));

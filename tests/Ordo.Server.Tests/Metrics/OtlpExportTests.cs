@@ -42,11 +42,11 @@ public sealed class OtlpExportTests : IAsyncLifetime
         {
             ConfigureOptions = options => options with { OtlpEndpoint = $"http://127.0.0.1:{_port}" },
         };
-        await using (TraceExporter.Start(cluster.GetOptions(1)))
+        await using (TraceExporter.Start(cluster.GetMemberOptions(1)))
         {
-            await cluster.StartAsync(1);
+            await cluster.StartMemberAsync(1);
             await cluster.CreateClient(1).PostAsync("/v1/sequences/told/next");
-            await cluster.StopAsync(1); // The last figures are sent then.
+            await cluster.StopMemberAsync(1); // The last figures are sent then.
         }
 
         var address = $"127.0.0.1:{cluster.Members[0].ApiPort}";

@@ -38,7 +38,7 @@ public sealed class TraceTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        await Task.WhenAll(_cluster.Members.Select(member => _cluster.StartAsync(member.Id)));
+        await Task.WhenAll(_cluster.Members.Select(member => _cluster.StartMemberAsync(member.Id)));
         await _cluster.CreateClient(1).PostAsync("/v1/sequences/warm/next"); // There is a leader.
     }
 

@@ -11,7 +11,7 @@ public sealed class ApiPortTests
     public async Task Members_in_one_process_serve_HTTP_1_and_HTTP_2_concurrently()
     {
         await using var cluster = new TestCluster(3);
-        await Task.WhenAll(cluster.StartAsync(1), cluster.StartAsync(2), cluster.StartAsync(3));
+        await Task.WhenAll(cluster.StartMemberAsync(1), cluster.StartMemberAsync(2), cluster.StartMemberAsync(3));
         var ids = await Task.WhenAll(
             from member in cluster.Members
             from version in new[] { HttpVersion.Version11, HttpVersion.Version20 }
@@ -30,11 +30,11 @@ public sealed class ApiPortTests
         using var http2Client = CreateClient(port, HttpVersion.Version20);
         for (var restart = 0; restart < 3; restart++)
         {
-            await cluster.StartAsync(1);
+            await cluster.StartMemberAsync(1);
             using var idleConnection = await RawTcpConnection.ConnectAsync(new IPEndPoint(IPAddress.Loopback, port));
             Assert.Equal((2 * restart) + 1, await NextAsync(http1Client));
             Assert.Equal((2 * restart) + 2, await NextAsync(http2Client));
-            await cluster.StopAsync(1);
+            await cluster.StopMemberAsync(1);
         }
     }
 
@@ -45,7 +45,7 @@ public sealed class ApiPortTests
         {
             ConfigureOptions = options => options with { MaxConnections = 2 },
         };
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         var port = cluster.Members[0].ApiPort;
         using var http1Client = CreateClient(port, HttpVersion.Version11);
         using var http2Client = CreateClient(port, HttpVersion.Version20);

@@ -135,7 +135,7 @@ public sealed class MultiProtocolPortTests
             using var connection = await server.ConnectAsync();
             var timer = await server.Clock.WaitForNextTimerAsync();
             connection.CloseWithTcpReset();
-            await timer.Disposed;
+            await timer.DisposedTask;
         }
 
         Assert.Equal(0, server.PortUnderTest.DetectionTimeoutCount);
@@ -154,7 +154,7 @@ public sealed class MultiProtocolPortTests
         Assert.Equal((1L, 0L), (server.PendingConnectionLimiter.RejectedCount, server.ConnectionLimiter.RejectedCount));
         await first.SendAsync(Http1Request);
         Assert.Equal(OkStatusLine, await first.ReceiveAsync(OkStatusLine.Length));
-        await Task.WhenAny(timers.Select(timer => timer.Disposed));
+        await Task.WhenAny(timers.Select(timer => timer.DisposedTask));
         using var fourth = await server.ConnectAsync();
         await fourth.SendAsync(Http1Request);
         Assert.Equal(OkStatusLine, await fourth.ReceiveAsync(OkStatusLine.Length));
@@ -194,7 +194,7 @@ public sealed class MultiProtocolPortTests
             await server.StopAsync();
             using var listener = new TcpListener(server.Address);
             listener.Start();
-            await Task.WhenAll(timers.Select(timer => timer.Disposed));
+            await Task.WhenAll(timers.Select(timer => timer.DisposedTask));
             await idleConnection.AssertClosedAsync();
             Assert.Equal(0, server.PortUnderTest.DetectionTimeoutCount);
             Assert.Empty(server.LoggedErrors);

@@ -63,7 +63,7 @@ public sealed class ServerConfigurationTests : IDisposable
             MaxBodyBytes = 2048,
             MaxPendingRequests = 20,
             MaxConnections = 50,
-            Tls = new TlsFilePaths(Path.GetFullPath("own.pem"), "/keys/own.key", ""),
+            TlsFiles = new TlsFilePaths(Path.GetFullPath("own.pem"), "/keys/own.key", ""),
             LogLevel = LogLevel.Debug,
         };
         Assert.Equal(expected, options);
@@ -267,7 +267,9 @@ public sealed class ServerConfigurationTests : IDisposable
 
         Assert.Contains("etcd:insecure", error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("secret", error.Message, StringComparison.Ordinal);
-        Assert.True(ReadConfiguration(CreateJson(""), [.. values, ("etcd:insecure", "true")]).ToOptions().EtcdInsecure);
+        Assert.True(
+            ReadConfiguration(CreateJson(""), [.. values, ("etcd:insecure", "true")]).ToOptions().AllowsInsecureEtcd
+        );
     }
 
     [Theory]
@@ -282,7 +284,10 @@ public sealed class ServerConfigurationTests : IDisposable
             ("etcd:servers", servers),
             ("etcd:user", "a:b"),
         ];
-        Assert.Equal("a:b", Settings.EtcdUser.GetValue(ReadConfiguration(CreateJson(""), values).ToOptions()));
+        Assert.Equal(
+            "a:b",
+            Settings.EtcdUserAndPassword.GetValue(ReadConfiguration(CreateJson(""), values).ToOptions())
+        );
     }
 
     private static string CreateJson(string extraProperties) => "{" + extraProperties + MembersJson + "}";

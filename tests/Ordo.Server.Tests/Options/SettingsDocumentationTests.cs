@@ -24,9 +24,9 @@ public sealed class SettingsDocumentationTests
         {
             Assert.Contains($"| {defaultValue} |", row, StringComparison.Ordinal);
             Assert.Contains(
-                setting.AllowedValues.Split(' ') is [var min, "to", var max, ..]
+                setting.AllowedValuesText.Split(' ') is [var min, "to", var max, ..]
                     ? $"{min} to {max}"
-                    : setting.AllowedValues,
+                    : setting.AllowedValuesText,
                 row,
                 StringComparison.Ordinal
             );

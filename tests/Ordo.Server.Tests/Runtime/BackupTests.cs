@@ -10,7 +10,7 @@ namespace Ordo.Server.Tests.Runtime;
 public sealed class BackupTests
 {
     private static readonly Guid ClusterId = new("11111111-2222-3333-4444-555555555555");
-    private static readonly MemberId FirstMember = new(1);
+    private static readonly MemberId FirstMemberId = new(1);
 
     [Fact]
     public void Backup_round_trips_and_truncation_or_corruption_is_rejected()
@@ -54,7 +54,7 @@ public sealed class BackupTests
         var state = storage.RecoveredState.State;
         Assert.True(state.Sequences.TryGet("a", out var sequence));
         Assert.Equal(41, sequence.LastId);
-        Assert.NotEmpty(state.Sequences.ListFences());
+        Assert.NotEmpty(state.Sequences.ListActiveRestoreFences());
         Assert.True(directory.Identity.Configuration!.IsSecure);
         Assert.Equal(
             (clusterId, 3, 2),
@@ -74,7 +74,7 @@ public sealed class BackupTests
         CreateBackup(out var state);
         var configuration = ClusterRestore.InitializeState(
             state,
-            FirstMember,
+            FirstMemberId,
             [],
             isSecure: false,
             [],
@@ -102,13 +102,16 @@ public sealed class BackupTests
                     disk.SimulateProcessKill();
                 }
 
-                if (Record.Exception(() => MemberDirectory.Open(disk, "there", FirstMember).Dispose()) is { } rejection)
+                if (
+                    Record.Exception(() => MemberDirectory.Open(disk, "there", FirstMemberId).Dispose()) is
+                    { } rejection
+                )
                 {
                     Assert.Contains("did not finish", rejection.Message, StringComparison.Ordinal);
                     Restore(disk, configuration, state);
                 }
 
-                using var directory = MemberDirectory.Open(disk, "there", FirstMember);
+                using var directory = MemberDirectory.Open(disk, "there", FirstMemberId);
                 using var storage = directory.OpenStorage(new WalOptions());
                 Assert.Equal(state.Hash, storage.RecoveredState.State.Hash);
             }
@@ -124,7 +127,7 @@ public sealed class BackupTests
         var disk = new MemoryDisk();
         Restore(
             disk,
-            ClusterRestore.InitializeState(state, FirstMember, [], isSecure: false, [], DateTimeOffset.UnixEpoch),
+            ClusterRestore.InitializeState(state, FirstMemberId, [], isSecure: false, [], DateTimeOffset.UnixEpoch),
             state
         );
         foreach (
@@ -136,7 +139,9 @@ public sealed class BackupTests
         }
 
         var files = disk.ListFiles();
-        var rejection = Assert.Throws<MemberInvariantException>(() => MemberDirectory.Open(disk, "there", FirstMember));
+        var rejection = Assert.Throws<MemberInvariantException>(() =>
+            MemberDirectory.Open(disk, "there", FirstMemberId)
+        );
         Assert.Contains("'member' is missing", rejection.Message, StringComparison.Ordinal);
         Assert.Equal(files, disk.ListFiles());
     }
@@ -149,7 +154,7 @@ public sealed class BackupTests
 
     private static void FinishRestore(PendingRestore restore, ClusterConfiguration configuration, OrdoState state)
     {
-        restore.WriteMemberFiles(FirstMember, configuration, state);
+        restore.WriteMemberFiles(FirstMemberId, configuration, state);
         restore.Complete();
     }
 
@@ -161,7 +166,7 @@ public sealed class BackupTests
             command,
             new Origin(new MemberId(1), 1, 1),
             1,
-            session: null,
+            sessionRequestId: null,
             new CreateSequenceCommand("a")
         );
         state.Apply(command.WrittenSpan);

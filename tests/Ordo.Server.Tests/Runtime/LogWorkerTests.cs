@@ -8,33 +8,33 @@ namespace Ordo.Server.Tests.Runtime;
 public sealed class LogWorkerTests
 {
     private readonly MemoryDisk _disk = new();
-    private readonly MemberInputRecorder _inputs = new();
+    private readonly MemberInputRecorder _inputRecorder = new();
     private readonly MemberStorage _storage;
     private readonly LogWorker _worker;
 
     public LogWorkerTests()
     {
         _storage = TestStorage.Open(_disk);
-        _worker = new LogWorker(_storage, _inputs.Record);
+        _worker = new LogWorker(_storage, _inputRecorder.Record);
     }
 
     [Fact]
     public async Task Reports_a_record_as_persisted_only_after_the_flush()
     {
-        _worker.AddJob(new LogJob(TestStorage.CreateRecord(1), default));
+        _worker.AddJob(new LogJob(TestStorage.CreateLogRecord(1), default));
         Assert.Equal(LogWorkerAction.Flush, _worker.Step());
-        Assert.Empty(_inputs.Drain());
+        Assert.Empty(_inputRecorder.Drain());
         _worker.Flush();
         Assert.Equal(
             new PersistedInput(1, RecordNumber: 2, HasFreeSpace: true),
-            await _inputs.ExpectNextAsync<PersistedInput>()
+            await _inputRecorder.ExpectNextAsync<PersistedInput>()
         );
     }
 
     [Fact]
     public void Appends_a_tail_marker_after_an_idle_period()
     {
-        _worker.AddJob(new LogJob(TestStorage.CreateRecord(1), default));
+        _worker.AddJob(new LogJob(TestStorage.CreateLogRecord(1), default));
         _worker.Step();
         _worker.Flush();
         Assert.NotEqual(Timeout.InfiniteTimeSpan, StepUntilIdle());
@@ -49,29 +49,31 @@ public sealed class LogWorkerTests
     {
         var last = TestStorage.FillSegments(_storage, 2);
         _disk.CapacityBytes = 0;
-        _worker.AddJob(new LogJob(TestStorage.CreateRecord(++last), default));
+        _worker.AddJob(new LogJob(TestStorage.CreateLogRecord(++last), default));
         while (_worker.Step() == LogWorkerAction.Flush)
         {
             _worker.Flush();
-            _worker.AddJob(new LogJob(TestStorage.CreateRecord(++last), default));
+            _worker.AddJob(new LogJob(TestStorage.CreateLogRecord(++last), default));
         }
 
         Assert.True(_worker.IsWaitingForDiskSpace);
-        Assert.Contains(new FreeSpaceInput(HasFreeSpace: false), _inputs.Drain());
+        Assert.Contains(new FreeSpaceInput(HasFreeSpace: false), _inputRecorder.Drain());
         Assert.Equal(LogWorkerAction.Wait, _worker.Step());
 
         _worker.AddJob(new LogJob(Record: null, new LogIndex(last - 1)));
         Assert.Equal(LogWorkerAction.Continue, _worker.Step());
         Assert.Equal(LogWorkerAction.Flush, _worker.Step());
-        Assert.Equal(last, _worker.Flush().Batch.PersistId);
+        Assert.Equal(last, _worker.Flush().PersistBatch.PersistId);
         Assert.False(_worker.IsWaitingForDiskSpace);
     }
 
     [Fact]
     public void Second_record_before_a_flush_violates_an_invariant()
     {
-        _worker.AddJob(new LogJob(TestStorage.CreateRecord(1), default));
-        Assert.Throws<MemberInvariantException>(() => _worker.AddJob(new LogJob(TestStorage.CreateRecord(2), default)));
+        _worker.AddJob(new LogJob(TestStorage.CreateLogRecord(1), default));
+        Assert.Throws<MemberInvariantException>(() =>
+            _worker.AddJob(new LogJob(TestStorage.CreateLogRecord(2), default))
+        );
     }
 
     private TimeSpan StepUntilIdle()
@@ -81,5 +83,5 @@ public sealed class LogWorkerTests
         return _worker.WaitTime;
     }
 
-    private int CountRecords() => LogDump.Read(_disk).OfType<ScannedRecord>().Count();
+    private int CountRecords() => LogInspector.Read(_disk).OfType<ScannedRecord>().Count();
 }

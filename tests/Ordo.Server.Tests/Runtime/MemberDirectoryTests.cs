@@ -17,13 +17,13 @@ public sealed class MemberDirectoryTests
         using (var directory = MemberDirectory.Open(disk, "data", Self))
         {
             directory.UpdateIdentity(
-                BootstrapMachine.CreateClusterIdentities(Guid.NewGuid(), [Self], () => directory.Identity.DirectoryId)[
-                    0
-                ]
+                BootstrapMachine.CreateDirectoryIdentities(Guid.NewGuid(), [Self], () =>
+                    directory.Identity.DirectoryId
+                )[0]
             );
             directory.OpenStorage(new WalOptions()).Dispose();
             directory.OpenStorage(new WalOptions()).Dispose();
-            directory.UpdateIdentity(directory.Identity with { HasStarted = true });
+            directory.UpdateIdentity(directory.Identity with { HasEverStarted = true });
         }
 
         foreach (var name in disk.ListFiles().Where(name => name.StartsWith("wal-", StringComparison.Ordinal)))
@@ -48,10 +48,10 @@ public sealed class MemberDirectoryTests
             {
                 oldDirectoryId = directory.Identity.DirectoryId;
                 directory.UpdateIdentity(
-                    BootstrapMachine.CreateClusterIdentities(Guid.NewGuid(), [Self], () => oldDirectoryId)[0]
+                    BootstrapMachine.CreateDirectoryIdentities(Guid.NewGuid(), [Self], () => oldDirectoryId)[0]
                 );
                 directory.OpenStorage(new WalOptions()).Dispose();
-                directory.UpdateIdentity(directory.Identity with { HasStarted = true });
+                directory.UpdateIdentity(directory.Identity with { HasEverStarted = true });
                 disk.InjectPermanentFailure(operations);
                 _ = Record.Exception(directory.QuarantineAndReset);
             }
@@ -67,7 +67,9 @@ public sealed class MemberDirectoryTests
 
             Assert.Null(reopened.Identity.Configuration);
             reopened.UpdateIdentity(
-                BootstrapMachine.CreateClusterIdentities(Guid.NewGuid(), [Self], () => reopened.Identity.DirectoryId)[0]
+                BootstrapMachine.CreateDirectoryIdentities(Guid.NewGuid(), [Self], () => reopened.Identity.DirectoryId)[
+                    0
+                ]
             ); // Another cluster would refuse a log of before.
             Assert.Equal(1UL, reopened.OpenStorage(new WalOptions()).RecoveredState.IncarnationRecord.RecordNumber);
         }

@@ -17,7 +17,7 @@ public sealed class MemberHostTests : IDisposable
     private static readonly TimeSpan LongDeadline = TimeSpan.FromHours(1);
 
     private readonly MemoryDisk _disk = new();
-    private readonly RecordingLogger _logs = new();
+    private readonly RecordingLogger _logger = new();
     private readonly FakeTimeProvider _time = new();
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class MemberHostTests : IDisposable
             1,
             (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline))
                 .Result
-                .FirstValue
+                .FirstIdOrOffset
         );
 
         var (flushStarted, failFlush) = (CreateSignal(), new ManualResetEventSlim());
@@ -117,7 +117,7 @@ public sealed class MemberHostTests : IDisposable
             1,
             (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline))
                 .Result
-                .FirstValue
+                .FirstIdOrOffset
         );
     }
 
@@ -125,7 +125,7 @@ public sealed class MemberHostTests : IDisposable
     public async Task Peer_of_another_cluster_is_rejected_and_logged_once_a_minute()
     {
         await using var host = StartNewHost(members: 3);
-        var foreignIdentity = CreateIdentities(3)[1];
+        var foreignIdentity = CreateDirectoryIdentities(3)[1];
         var handshake = new Handshake(
             new MemberId(2),
             new MemberId(1),
@@ -137,15 +137,15 @@ public sealed class MemberHostTests : IDisposable
             Assert.NotNull(((IPeerHost)host).HandleHandshake(handshake));
         }
 
-        var line = Assert.Single(GetRejectionWarnings());
+        var line = Assert.Single(GetPeerRejectionWarnings());
         Assert.Contains($"{foreignIdentity.Configuration!.ClusterId}", line, StringComparison.Ordinal);
         Assert.EndsWith("is data.", line, StringComparison.Ordinal);
         Assert.Contains("belongs to cluster", host.PeerRejectionReason, StringComparison.Ordinal);
 
         _time.Advance(TimeSpan.FromSeconds(61));
         ((IPeerHost)host).HandleHandshake(handshake);
-        Assert.Equal(2, GetRejectionWarnings().Count);
-        var identity = GetIdentity(host);
+        Assert.Equal(2, GetPeerRejectionWarnings().Count);
+        var identity = GetDirectoryIdentity(host);
         Assert.Null(
             ((IPeerHost)host).HandleHandshake(
                 new Handshake(
@@ -228,12 +228,12 @@ public sealed class MemberHostTests : IDisposable
                     .Reason,
                 StringComparison.Ordinal
             );
-            Assert.Contains("older copy", Assert.Single(_logs.GetMessages(LogLevel.Error)), StringComparison.Ordinal);
+            Assert.Contains("older copy", Assert.Single(_logger.GetMessages(LogLevel.Error)), StringComparison.Ordinal);
             Assert.Equal(BootstrapState.RolledBack, host.BootstrapState);
             Assert.False(host.Stopped.IsCompleted);
         }
 
-        await using (var host = new MemberHost(CreateOptions(3), _logs, copy, _time))
+        await using (var host = new MemberHost(CreateOptions(3), _logger, copy, _time))
         {
             host.Start();
             Assert.Contains(
@@ -283,7 +283,7 @@ public sealed class MemberHostTests : IDisposable
                 Configuration = nextConfiguration,
             }
         );
-        await _logs.WaitForAsync(LogLevel.Warning, "the member begins anew");
+        await _logger.WaitForAsync(LogLevel.Warning, "the member begins anew");
         var resetHandshake = ((IPeerHost)host).BeginHandshake(new MemberId(2));
         Assert.Equal(
             (null, false, false),
@@ -303,7 +303,7 @@ public sealed class MemberHostTests : IDisposable
                 default(IncarnationRecord)
             )
         );
-        await _logs.WaitForAsync(LogLevel.Information, "Member 1 has joined cluster");
+        await _logger.WaitForAsync(LogLevel.Information, "Member 1 has joined cluster");
         Assert.Equal(BootstrapState.Bootstrapped, host.BootstrapState);
     }
 
@@ -312,7 +312,7 @@ public sealed class MemberHostTests : IDisposable
     {
         await StartNewHost(members: 1).DisposeAsync();
         _disk.FlipBits("wal-0000000000000001.log", 100, 1);
-        await using var host = new MemberHost(CreateOptions(1), _logs, _disk, _time);
+        await using var host = new MemberHost(CreateOptions(1), _logger, _disk, _time);
         host.Start();
         Assert.Contains(
             "is damaged at offset 64",
@@ -331,7 +331,7 @@ public sealed class MemberHostTests : IDisposable
             1,
             (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline))
                 .Result
-                .FirstValue
+                .FirstIdOrOffset
         );
         var (flushStarted, resumeFlush) = (CreateSignal(), new ManualResetEventSlim());
         observableDisk.OnFlush = () =>
@@ -415,7 +415,7 @@ public sealed class MemberHostTests : IDisposable
     {
         await StartNewHost(members: 1).DisposeAsync();
         _disk.CapacityBytes = 0;
-        await using var host = new MemberHost(CreateOptions(1), _logs, _disk, _time);
+        await using var host = new MemberHost(CreateOptions(1), _logger, _disk, _time);
         host.Start();
         Assert.Equal(
             FailureKind.Unavailable,
@@ -430,7 +430,7 @@ public sealed class MemberHostTests : IDisposable
             1,
             (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline))
                 .Result
-                .FirstValue
+                .FirstIdOrOffset
         );
     }
 
@@ -438,26 +438,26 @@ public sealed class MemberHostTests : IDisposable
     public async Task Unreachable_peer_logs_one_warning()
     {
         await using var host = StartNewHost(members: 2);
-        await _logs.WaitForAsync(LogLevel.Debug, "Not connected to member 2");
-        Assert.Empty(_logs.GetMessages(LogLevel.Warning));
+        await _logger.WaitForAsync(LogLevel.Debug, "Not connected to member 2");
+        Assert.Empty(_logger.GetMessages(LogLevel.Warning));
         for (var attempt = 0; attempt < 3; attempt++)
         {
             _time.Advance(TimeSpan.FromSeconds(6));
-            await _logs.WaitForAsync(LogLevel.Warning, "Member 2 at 127.0.0.1:1 is out of reach for");
+            await _logger.WaitForAsync(LogLevel.Warning, "Member 2 at 127.0.0.1:1 is out of reach for");
         }
 
-        Assert.Single(_logs.GetMessages(LogLevel.Warning));
+        Assert.Single(_logger.GetMessages(LogLevel.Warning));
     }
 
     [Fact]
     public async Task New_directory_logs_a_warning_only_without_bootstrap()
     {
-        await using (var host = new MemberHost(CreateOptions(3), _logs, new MemoryDisk(), _time))
+        await using (var host = new MemberHost(CreateOptions(3), _logger, new MemoryDisk(), _time))
         {
             host.Start();
             Assert.Contains(
                 "--bootstrap",
-                Assert.Single(_logs.GetMessages(LogLevel.Warning)),
+                Assert.Single(_logger.GetMessages(LogLevel.Warning)),
                 StringComparison.Ordinal
             );
         }
@@ -465,9 +465,9 @@ public sealed class MemberHostTests : IDisposable
         await using var bootstrapping = new MemberHost(
             CreateOptions(3) with
             {
-                Bootstrap = true,
+                AllowsBootstrap = true,
             },
-            _logs,
+            _logger,
             new MemoryDisk(),
             _time
         );
@@ -477,17 +477,17 @@ public sealed class MemberHostTests : IDisposable
                 new Handshake(new MemberId(2), new MemberId(1), Guid.NewGuid(), Configuration: null)
             )
         );
-        Assert.Single(_logs.GetMessages(LogLevel.Warning));
+        Assert.Single(_logger.GetMessages(LogLevel.Warning));
         Assert.Null(bootstrapping.PeerRejectionReason);
     }
 
-    public void Dispose() => _logs.Dispose();
+    public void Dispose() => _logger.Dispose();
 
     private MemberHost StartNewHost(int members, IDisk? disk = null)
     {
         using (var directory = MemberDirectory.Open(_disk, "data", new MemberId(1)))
         {
-            directory.UpdateIdentity(CreateIdentities(members)[0]);
+            directory.UpdateIdentity(CreateDirectoryIdentities(members)[0]);
         }
 
         return StartExistingHost(members, disk);
@@ -495,14 +495,14 @@ public sealed class MemberHostTests : IDisposable
 
     private MemberHost StartExistingHost(int members, IDisk? disk = null)
     {
-        var host = new MemberHost(CreateOptions(members), _logs, disk ?? _disk, _time);
+        var host = new MemberHost(CreateOptions(members), _logger, disk ?? _disk, _time);
         host.Start();
         host.Started.WaitAsync(MemberInputRecorder.DefaultTimeout).GetAwaiter().GetResult();
         return host;
     }
 
-    private static IReadOnlyList<DirectoryIdentity> CreateIdentities(int members) =>
-        BootstrapMachine.CreateClusterIdentities(
+    private static IReadOnlyList<DirectoryIdentity> CreateDirectoryIdentities(int members) =>
+        BootstrapMachine.CreateDirectoryIdentities(
             Guid.NewGuid(),
             [.. Enumerable.Range(1, members).Select(id => new MemberId(id))],
             Guid.NewGuid
@@ -511,7 +511,7 @@ public sealed class MemberHostTests : IDisposable
     /// <summary>What member 2 greets with when it remembers a start of this member.</summary>
     private static Handshake CreatePeerHandshake(MemberHost host, IncarnationRecord lastKnownIncarnation)
     {
-        var identity = GetIdentity(host);
+        var identity = GetDirectoryIdentity(host);
         return new Handshake(
             new MemberId(2),
             new MemberId(1),
@@ -521,7 +521,7 @@ public sealed class MemberHostTests : IDisposable
         );
     }
 
-    private static DirectoryIdentity GetIdentity(MemberHost host)
+    private static DirectoryIdentity GetDirectoryIdentity(MemberHost host)
     {
         var handshake = ((IPeerHost)host).BeginHandshake(new MemberId(2));
         return new DirectoryIdentity(handshake.From, handshake.DirectoryId, handshake.Configuration);
@@ -543,9 +543,9 @@ public sealed class MemberHostTests : IDisposable
 
     private static TaskCompletionSource CreateSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private IReadOnlyList<string> GetRejectionWarnings() =>
+    private IReadOnlyList<string> GetPeerRejectionWarnings() =>
         [
-            .. _logs
+            .. _logger
                 .GetMessages(LogLevel.Warning)
                 .Where(line => line.StartsWith("Refused member", StringComparison.Ordinal)),
         ];

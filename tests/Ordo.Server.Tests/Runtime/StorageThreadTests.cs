@@ -8,7 +8,7 @@ namespace Ordo.Server.Tests.Runtime;
 public sealed class StorageThreadTests
 {
     private readonly MemoryDisk _disk = new();
-    private readonly MemberInputRecorder _inputs = new();
+    private readonly MemberInputRecorder _inputRecorder = new();
     private readonly List<Exception> _failures = [];
 
     [Fact]
@@ -18,20 +18,20 @@ public sealed class StorageThreadTests
         using var storage = TestStorage.Open(observableDisk);
         _disk.CapacityBytes = 0;
         var last = 1L;
-        for (; storage.TryWriteRecord(TestStorage.CreateRecord(last)); last++)
+        for (; storage.TryWriteRecord(TestStorage.CreateLogRecord(last)); last++)
         {
             storage.Flush();
         }
 
         using (var thread = StartThread(storage))
         {
-            thread.EnqueueRecord(TestStorage.CreateRecord(last));
+            thread.EnqueueRecord(TestStorage.CreateLogRecord(last));
             await WaitForFreeSpaceCheckAsync(observableDisk);
             await WaitForFreeSpaceCheckAsync(observableDisk); // The first look may have been for later; this one is for the record,
             await WaitForFreeSpaceCheckAsync(observableDisk); // and before this one it was told what came of that.
-            Assert.Equal([new FreeSpaceInput(HasFreeSpace: false)], _inputs.Drain());
+            Assert.Equal([new FreeSpaceInput(HasFreeSpace: false)], _inputRecorder.Drain());
             _disk.CapacityBytes = long.MaxValue;
-            Assert.Equal(last, (await _inputs.ExpectNextAsync<PersistedInput>()).PersistId);
+            Assert.Equal(last, (await _inputRecorder.ExpectNextAsync<PersistedInput>()).PersistId);
         }
 
         Assert.Empty(_failures);
@@ -43,10 +43,10 @@ public sealed class StorageThreadTests
         using var storage = TestStorage.Open(_disk);
         using (var thread = StartThread(storage))
         {
-            thread.EnqueueRecord(TestStorage.CreateRecord(1));
+            thread.EnqueueRecord(TestStorage.CreateLogRecord(1));
         }
 
-        var records = LogDump.Read(_disk).OfType<ScannedRecord>().ToList();
+        var records = LogInspector.Read(_disk).OfType<ScannedRecord>().ToList();
         Assert.Equal([false, false, true], records.Select(record => record.Payload.IsEmpty));
         Assert.Empty(_failures);
     }
@@ -56,20 +56,28 @@ public sealed class StorageThreadTests
     {
         using var storage = TestStorage.Open(_disk);
         var failed = new TaskCompletionSource<Exception>(TaskCreationOptions.RunContinuationsAsynchronously);
-        using (var thread = new StorageThread(storage, new MemberMetrics(), "test", _inputs.Record, failed.SetResult))
+        using (
+            var thread = new StorageThread(
+                storage,
+                new MemberMetrics(),
+                "test",
+                _inputRecorder.Record,
+                failed.SetResult
+            )
+        )
         {
             _disk.InjectPermanentFailure(0);
-            thread.EnqueueRecord(TestStorage.CreateRecord(1));
+            thread.EnqueueRecord(TestStorage.CreateLogRecord(1));
             Assert.IsType<WalFailedException>(
                 await failed.Task.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken)
             );
         }
 
-        Assert.Empty(_inputs.Drain());
+        Assert.Empty(_inputRecorder.Drain());
     }
 
     private StorageThread StartThread(MemberStorage storage) =>
-        new(storage, new MemberMetrics(), "test", _inputs.Record, _failures.Add);
+        new(storage, new MemberMetrics(), "test", _inputRecorder.Record, _failures.Add);
 
     private static async Task WaitForFreeSpaceCheckAsync(ObservableDisk disk)
     {

@@ -26,13 +26,13 @@ internal static class TestStorage
             {
                 SegmentBytes = SegmentBytes,
                 MaxPayloadBytes = 1024,
-                ReserveBytes = 256,
+                DiskFullReserveBytes = 256,
             },
             random: 0
         );
 
     /// <summary>A record with one entry.</summary>
-    public static LogRecord CreateRecord(long index) =>
+    public static LogRecord CreateLogRecord(long index) =>
         new(
             new PersistBatch(
                 index,
@@ -66,7 +66,7 @@ internal static class TestStorage
     }
 
     /// <summary>What a turn wants done with a snapshot of the leader.</summary>
-    public static MemberEffects CreateInstallEffects(long index)
+    public static MemberEffects CreateInstallSnapshotEffects(long index)
     {
         var effects = new MemberEffects();
         effects.SnapshotPartsToWrite.AddRange(CreateSnapshotParts(index));
@@ -79,7 +79,7 @@ internal static class TestStorage
         var index = 0L;
         while (storage.LogSegmentCount < segments)
         {
-            Assert.True(storage.TryWriteRecord(CreateRecord(++index)));
+            Assert.True(storage.TryWriteRecord(CreateLogRecord(++index)));
             storage.Flush();
         }
 

@@ -6,7 +6,7 @@ namespace Ordo.Server.Tests.Topics;
 /// <summary>One member inside a program, and its two clients: that of the program itself, and one over gRPC.</summary>
 public sealed class EmbeddedAndRemoteClientFixture : IAsyncLifetime
 {
-    private readonly EmbeddedHostHarness _hosts = new();
+    private readonly EmbeddedHostHarness _hostHarness = new();
 
     internal IOrdoClient EmbeddedClient { get; private set; } = null!;
 
@@ -18,7 +18,7 @@ public sealed class EmbeddedAndRemoteClientFixture : IAsyncLifetime
     {
         var port = FreePorts.AllocateTcp();
         EmbeddedClient = EmbeddedHostHarness.GetClient(
-            await _hosts.StartAsync(configure: options => options.ApiPort = port)
+            await _hostHarness.StartAsync(configure: options => options.ApiPort = port)
         );
         RemoteClient = new OrdoClient(new OrdoClientOptions { Endpoints = { $"127.0.0.1:{port}" } });
     }
@@ -26,6 +26,6 @@ public sealed class EmbeddedAndRemoteClientFixture : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         await RemoteClient.DisposeAsync();
-        await _hosts.DisposeAsync();
+        await _hostHarness.DisposeAsync();
     }
 }

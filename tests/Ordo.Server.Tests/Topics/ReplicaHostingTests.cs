@@ -72,7 +72,7 @@ public sealed class ReplicaHostingTests
         Assert.Throws<OrdoUnavailableException>(() => tally.Read(state => state.Sum));
         await Assert.ThrowsAsync<OrdoUnavailableException>(() => tally.SubmitAsync(1, Cancellation));
 
-        await cluster.StartAsync(1);
+        await cluster.StartMemberAsync(1);
         await WaitForHealthStatusAsync(host, HealthStatus.Healthy);
         Assert.Equal(2, await tally.SubmitAsync(2, Cancellation));
         await host.StopAsync(Cancellation);

@@ -29,14 +29,14 @@ internal static class CheckerTestHelpers
         long last = 0,
         CommandResult? result = null,
         ulong commandNumber = 0,
-        SessionRequestId? session = null
+        SessionRequestId? sessionRequestId = null
     ) =>
         new(
             position,
             new CommandEnvelope(
                 new Origin(Member1, 1, commandNumber == 0 ? position : commandNumber),
                 0,
-                session,
+                sessionRequestId,
                 command
             ),
             result ?? CreateIdsResult(first, last)
@@ -46,8 +46,8 @@ internal static class CheckerTestHelpers
         new()
         {
             Status = CommandStatus.Ok,
-            FirstValue = first,
-            LastValue = last,
+            FirstIdOrOffset = first,
+            LastIdOrOffset = last,
             SequenceStep = 1,
         };
 

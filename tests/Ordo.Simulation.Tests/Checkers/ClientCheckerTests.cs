@@ -13,43 +13,51 @@ public sealed class ClientCheckerTests
     public void Detects_skipped_or_repeated_ids()
     {
         var checker = new IdOrderChecker();
-        checker.OnApplied(CreateExecution(1, CommandWithoutKey, 1, 1));
-        checker.OnApplied(CreateExecution(2, CommandWithoutKey with { Count = 2 }, 2, 3));
-        AssertViolation(nameof(IdOrderChecker), () => checker.OnApplied(CreateExecution(3, CommandWithoutKey, 5, 5)));
-        AssertViolation(nameof(IdOrderChecker), () => checker.OnApplied(CreateExecution(3, CommandWithoutKey, 3, 3)));
-        checker.OnApplied(
+        checker.OnCommandApplied(CreateExecution(1, CommandWithoutKey, 1, 1));
+        checker.OnCommandApplied(CreateExecution(2, CommandWithoutKey with { Count = 2 }, 2, 3));
+        AssertViolation(nameof(IdOrderChecker), () =>
+            checker.OnCommandApplied(CreateExecution(3, CommandWithoutKey, 5, 5))
+        );
+        AssertViolation(nameof(IdOrderChecker), () =>
+            checker.OnCommandApplied(CreateExecution(3, CommandWithoutKey, 3, 3))
+        );
+        checker.OnCommandApplied(
             CreateExecution(3, new RemoveSequenceCommand("a"), result: CommandResult.FromStatus(CommandStatus.Ok))
         );
-        checker.OnApplied(CreateExecution(4, CommandWithoutKey, 1, 1));
+        checker.OnCommandApplied(CreateExecution(4, CommandWithoutKey, 1, 1));
     }
 
     [Fact]
     public void Detects_ids_that_ignore_the_configured_start_or_step()
     {
         var checker = new IdOrderChecker();
-        checker.OnApplied(
+        checker.OnCommandApplied(
             CreateExecution(
                 1,
                 new CreateSequenceCommand("a", 10, 5),
                 result: CommandResult.FromStatus(CommandStatus.Ok)
             )
         );
-        AssertViolation(nameof(IdOrderChecker), () => checker.OnApplied(CreateExecution(2, CommandWithoutKey, 1, 1)));
-        checker.OnApplied(
+        AssertViolation(nameof(IdOrderChecker), () =>
+            checker.OnCommandApplied(CreateExecution(2, CommandWithoutKey, 1, 1))
+        );
+        checker.OnCommandApplied(
             CreateExecution(2, CommandWithoutKey, result: CreateIdsResult(10, 10) with { SequenceStep = 5 })
         );
-        AssertViolation(nameof(IdOrderChecker), () => checker.OnApplied(CreateExecution(3, CommandWithoutKey, 11, 11)));
+        AssertViolation(nameof(IdOrderChecker), () =>
+            checker.OnCommandApplied(CreateExecution(3, CommandWithoutKey, 11, 11))
+        );
     }
 
     [Fact]
     public void Detects_ids_returned_twice_or_never_issued()
     {
         var checker = new IdOrderChecker();
-        checker.OnApplied(CreateExecution(1, CommandWithoutKey, 1, 1));
+        checker.OnCommandApplied(CreateExecution(1, CommandWithoutKey, 1, 1));
         Assert.Equal(1ul, checker.CheckResponse("a", CreateIdsResult(1, 1)).Position);
         AssertViolation(nameof(IdOrderChecker), () => checker.CheckResponse("a", CreateIdsResult(1, 1)));
         AssertViolation(nameof(IdOrderChecker), () => checker.CheckResponse("a", CreateIdsResult(2, 2)));
-        checker.OnApplied(CreateExecution(2, CommandWithoutKey, 2, 2));
+        checker.OnCommandApplied(CreateExecution(2, CommandWithoutKey, 2, 2));
         AssertViolation(nameof(IdOrderChecker), () => checker.CheckResponse("a", CreateIdsResult(2, 3)));
     }
 
@@ -58,7 +66,7 @@ public sealed class ClientCheckerTests
     {
         var checker = new LinearizabilityChecker();
         checker.OnCommandCompleted(startPosition: 0, position: 5, "first");
-        Assert.Equal(5ul, checker.AcknowledgedPosition);
+        Assert.Equal(5ul, checker.HighestAcknowledgedPosition);
         checker.OnCommandCompleted(startPosition: 0, position: 3, "one that began with it");
         checker.OnReadCompleted(startPosition: 5, position: 5, "a read");
         AssertViolation(nameof(LinearizabilityChecker), () =>
@@ -98,14 +106,14 @@ public sealed class ClientCheckerTests
     public void Detects_a_command_applied_twice_or_out_of_order()
     {
         var checker = new ExactlyOnceChecker();
-        checker.OnApplied(CreateExecution(1, CommandWithoutKey, 1, 1, commandNumber: 1));
+        checker.OnCommandApplied(CreateExecution(1, CommandWithoutKey, 1, 1, commandNumber: 1));
         AssertViolation(nameof(ExactlyOnceChecker), () =>
-            checker.OnApplied(CreateExecution(2, CommandWithoutKey, 2, 2, commandNumber: 1))
+            checker.OnCommandApplied(CreateExecution(2, CommandWithoutKey, 2, 2, commandNumber: 1))
         );
         AssertViolation(nameof(ExactlyOnceChecker), () =>
-            checker.OnApplied(CreateExecution(2, CommandWithoutKey, 2, 2, commandNumber: 3))
+            checker.OnCommandApplied(CreateExecution(2, CommandWithoutKey, 2, 2, commandNumber: 3))
         );
-        checker.OnApplied(CreateExecution(2, CommandWithoutKey, 2, 2, commandNumber: 2));
+        checker.OnCommandApplied(CreateExecution(2, CommandWithoutKey, 2, 2, commandNumber: 2));
     }
 
     [Fact]
@@ -113,9 +121,11 @@ public sealed class ClientCheckerTests
     {
         var checker = new ExactlyOnceChecker();
         AssertViolation(nameof(ExactlyOnceChecker), () => checker.CheckResponse("a", "k", CreateIdsResult(1, 1)));
-        checker.OnApplied(CreateExecution(1, CommandWithKey, 1, 1));
-        checker.OnApplied(CreateExecution(2, CommandWithKey, result: CreateIdsResult(1, 1) with { IsReplayed = true }));
-        checker.OnApplied(
+        checker.OnCommandApplied(CreateExecution(1, CommandWithKey, 1, 1));
+        checker.OnCommandApplied(
+            CreateExecution(2, CommandWithKey, result: CreateIdsResult(1, 1) with { IsReplayed = true })
+        );
+        checker.OnCommandApplied(
             CreateExecution(
                 3,
                 CommandWithKey with
@@ -127,9 +137,11 @@ public sealed class ClientCheckerTests
         );
         Assert.Equal(1ul, checker.CheckResponse("a", "k", CreateIdsResult(1, 1) with { IsReplayed = true }).Position);
         AssertViolation(nameof(ExactlyOnceChecker), () => checker.CheckResponse("a", "k", CreateIdsResult(2, 2)));
-        AssertViolation(nameof(ExactlyOnceChecker), () => checker.OnApplied(CreateExecution(4, CommandWithKey, 2, 2)));
         AssertViolation(nameof(ExactlyOnceChecker), () =>
-            checker.OnApplied(
+            checker.OnCommandApplied(CreateExecution(4, CommandWithKey, 2, 2))
+        );
+        AssertViolation(nameof(ExactlyOnceChecker), () =>
+            checker.OnCommandApplied(
                 CreateExecution(5, CommandWithKey, result: CreateIdsResult(7, 7) with { IsReplayed = true })
             )
         );
@@ -142,19 +154,19 @@ public sealed class ClientCheckerTests
         var checker = new ExactlyOnceChecker();
         var request = new SessionRequestId(7, 1, 1);
         AssertViolation(nameof(ExactlyOnceChecker), () => checker.CheckResponse(request, CreateIdsResult(1, 1)));
-        checker.OnApplied(CreateExecution(1, CommandWithoutKey, 1, 1, session: request));
-        checker.OnApplied(
+        checker.OnCommandApplied(CreateExecution(1, CommandWithoutKey, 1, 1, sessionRequestId: request));
+        checker.OnCommandApplied(
             CreateExecution(
                 2,
                 CommandWithoutKey,
                 result: CommandResult.FromStatus(CommandStatus.ResponseDiscarded),
-                session: request
+                sessionRequestId: request
             )
         );
         Assert.Equal(1ul, checker.CheckResponse(request, CreateIdsResult(1, 1)).Position);
         AssertViolation(nameof(ExactlyOnceChecker), () => checker.CheckResponse(request, CreateIdsResult(2, 2)));
         AssertViolation(nameof(ExactlyOnceChecker), () =>
-            checker.OnApplied(CreateExecution(3, CommandWithoutKey, 2, 2, session: request))
+            checker.OnCommandApplied(CreateExecution(3, CommandWithoutKey, 2, 2, sessionRequestId: request))
         );
     }
 
@@ -163,7 +175,7 @@ public sealed class ClientCheckerTests
     {
         var checker = new ExactlyOnceChecker();
         checker.CheckNeverApplied("a", "k");
-        checker.OnApplied(CreateExecution(1, CommandWithKey, 1, 1));
+        checker.OnCommandApplied(CreateExecution(1, CommandWithKey, 1, 1));
         AssertViolation(nameof(ExactlyOnceChecker), () => checker.CheckNeverApplied("a", "k"));
     }
 
@@ -171,7 +183,7 @@ public sealed class ClientCheckerTests
     public void Detects_a_mismatch_between_applied_and_acknowledged_requests()
     {
         var checker = new ExactlyOnceChecker();
-        checker.OnApplied(CreateExecution(1, CommandWithoutKey, 1, 1));
+        checker.OnCommandApplied(CreateExecution(1, CommandWithoutKey, 1, 1));
         AssertViolation(nameof(ExactlyOnceChecker), checker.CheckFinalState);
         checker.OnAtMostOnceRequestCompleted(Member1, 1, CommandWithoutKey, acknowledged: false);
         checker.CheckFinalState();

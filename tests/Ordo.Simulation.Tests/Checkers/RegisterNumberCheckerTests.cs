@@ -18,37 +18,41 @@ public sealed class RegisterNumberCheckerTests
     private readonly RegisterNumberChecker _checker = new();
 
     public RegisterNumberCheckerTests() =>
-        _checker.OnApplied(CreateExecution(1, SampleIssueNumbersCommand, result: CreateIssueResult(1, LastDayOfYear)));
+        _checker.OnCommandApplied(
+            CreateExecution(1, SampleIssueNumbersCommand, result: CreateIssueResult(1, LastDayOfYear))
+        );
 
     [Fact]
     public void Detects_a_gap_a_duplicate_and_a_number_in_the_wrong_year()
     {
         AssertViolation(CheckerName, () =>
-            _checker.OnApplied(
+            _checker.OnCommandApplied(
                 CreateExecution(2, SampleIssueNumbersCommand, result: CreateIssueResult(1, LastDayOfYear))
             )
         );
         AssertViolation(CheckerName, () =>
-            _checker.OnApplied(
+            _checker.OnCommandApplied(
                 CreateExecution(2, SampleIssueNumbersCommand, result: CreateIssueResult(3, LastDayOfYear))
             )
         );
         AssertViolation(CheckerName, () =>
-            _checker.OnApplied(
+            _checker.OnCommandApplied(
                 CreateExecution(2, SampleIssueNumbersCommand, result: CreateIssueResult(1, LastDayOfYear.AddDays(1)))
             )
         );
-        _checker.OnApplied(CreateExecution(2, SampleIssueNumbersCommand, result: CreateIssueResult(2, LastDayOfYear)));
+        _checker.OnCommandApplied(
+            CreateExecution(2, SampleIssueNumbersCommand, result: CreateIssueResult(2, LastDayOfYear))
+        );
     }
 
     [Fact]
     public void Detects_a_reused_void_number_and_a_number_in_a_closed_period()
     {
-        _checker.OnApplied(
+        _checker.OnCommandApplied(
             CreateExecution(2, new VoidNumberCommand("i", "2026-1", "x"), result: CreateIssueResult(1, LastDayOfYear))
         );
         AssertViolation(CheckerName, () =>
-            _checker.OnApplied(
+            _checker.OnCommandApplied(
                 CreateExecution(
                     3,
                     new VoidNumberCommand("i", "2026-1", "x"),
@@ -57,22 +61,22 @@ public sealed class RegisterNumberCheckerTests
             )
         );
         AssertViolation(CheckerName, () =>
-            _checker.OnApplied(
+            _checker.OnCommandApplied(
                 CreateExecution(
                     3,
                     SampleIssueNumbersCommand,
                     result: CreateIssueResult(1, LastDayOfYear) with
                     {
-                        IsReplayedByKey = true,
+                        IsReplayedByIdempotencyKey = true,
                     }
                 )
             )
         );
-        _checker.OnApplied(
+        _checker.OnCommandApplied(
             CreateExecution(3, new ClosePeriodCommand("i", "2026"), result: CommandResult.FromStatus(CommandStatus.Ok))
         );
         AssertViolation(CheckerName, () =>
-            _checker.OnApplied(
+            _checker.OnCommandApplied(
                 CreateExecution(4, SampleIssueNumbersCommand, result: CreateIssueResult(2, LastDayOfYear))
             )
         );
@@ -85,7 +89,7 @@ public sealed class RegisterNumberCheckerTests
         _checker.CheckFinalState([CreateNumberDescription(voidReason: null)]);
         _checker.OnArchiveWritten([CreateNumberDescription(voidReason: null)]);
         _checker.CheckFinalState([]);
-        _checker.OnApplied(
+        _checker.OnCommandApplied(
             CreateExecution(2, new VoidNumberCommand("i", "2026-1", "x"), result: CreateIssueResult(1, LastDayOfYear))
         );
         AssertViolation(CheckerName, () => _checker.CheckFinalState([])); // The archive does not know that it is void.
@@ -96,8 +100,8 @@ public sealed class RegisterNumberCheckerTests
         new()
         {
             Status = CommandStatus.Ok,
-            FirstValue = id,
-            LastValue = id,
+            FirstIdOrOffset = id,
+            LastIdOrOffset = id,
             SequenceStep = 1,
             NumberTemplate = new NumberTemplate(date, $"{date.Year}-", 1, ""),
         };

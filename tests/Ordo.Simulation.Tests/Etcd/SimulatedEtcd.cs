@@ -13,11 +13,11 @@ internal sealed class SimulatedEtcd
 
     private readonly SimulationWorld _world;
     private readonly SeededRandom _random;
-    private readonly Dictionary<string, EtcdKeyValue> _keys = [];
+    private readonly Dictionary<string, EtcdKeyValue> _keyValuesByKey = [];
     private readonly List<EtcdKeyValue> _putHistory = []; // As a watch tells them: those that overwrite, too.
     private readonly Dictionary<MemberId, MemberStatus> _memberStatuses = [];
     private readonly Dictionary<MemberId, long> _snapshotRevisions = [];
-    private Connection? _leaseHolder;
+    private Connection? _leaseHolderConnection;
     private Instant _leaseExpiresAt;
     private long _clusterTimeMs;
     private Instant _unavailableUntil = new(0);
@@ -65,7 +65,7 @@ internal sealed class SimulatedEtcd
             {
                 process.ScheduleAction(
                     _world.PickClientNetworkDelay()
-                        + _random.NextInRange(TimeSpan.Zero, _world.Profile.FlushLatency.Max),
+                        + _random.NextInRange(TimeSpan.Zero, _world.Profile.FlushLatencyRange.Max),
                     onResponse
                 );
             }
@@ -81,8 +81,10 @@ internal sealed class SimulatedEtcd
     private void Put(string name, ReadOnlyMemory<byte> value)
     {
         Revision += 1 + _random.Next(3); // Others write, too.
-        var existing = _keys.GetValueOrDefault(name);
-        _putHistory.Add(_keys[name] = new EtcdKeyValue(name, existing?.CreateRevision ?? Revision, Revision, value));
+        var existing = _keyValuesByKey.GetValueOrDefault(name);
+        _putHistory.Add(
+            _keyValuesByKey[name] = new EtcdKeyValue(name, existing?.CreateRevision ?? Revision, Revision, value)
+        );
         OverwrittenKeyCount += existing is null ? 0 : 1;
     }
 
@@ -90,7 +92,7 @@ internal sealed class SimulatedEtcd
         new(
             Revision,
             [
-                .. _keys.Values.Where(key =>
+                .. _keyValuesByKey.Values.Where(key =>
                     ranges.Exists(range =>
                         string.CompareOrdinal(range.Start, key.Name) <= 0
                         && string.CompareOrdinal(key.Name, range.End) < 0
@@ -105,7 +107,7 @@ internal sealed class SimulatedEtcd
         var minSnapshotRevision = _world.MemberIds.Min(member => _snapshotRevisions.GetValueOrDefault(member));
         TrimmedKeyCount += _putHistory
             .Where(put => put.CreateRevision < minSnapshotRevision)
-            .Count(put => _keys.Remove(put.Name));
+            .Count(put => _keyValuesByKey.Remove(put.Name));
         _putHistory.RemoveAll(put => put.CreateRevision < minSnapshotRevision);
     }
 
@@ -115,19 +117,19 @@ internal sealed class SimulatedEtcd
         private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMilliseconds(50); // The shortest time-out of an election is 80 ms here.
 
         private readonly SimulatedEtcd _etcd;
-        private readonly MemberProcess _process;
-        private readonly EtcdLeaderAdapter _etcdLeader;
+        private readonly MemberProcess _memberProcess;
+        private readonly EtcdLeaderAdapter _leaderAdapter;
         private readonly HashSet<Handshake> _postedHandshakes = [];
         private long _lastWatchedRevision;
 
         public Connection(SimulatedEtcd etcd, MemberProcess process, RecoveredState recovered)
         {
-            (_etcd, _process) = (etcd, process);
-            _etcdLeader = new EtcdLeaderAdapter(process.IdWithGeneration, recovered);
-            _lastWatchedRevision = _etcdLeader.LastRevision - 1;
+            (_etcd, _memberProcess) = (etcd, process);
+            _leaderAdapter = new EtcdLeaderAdapter(process.MemberIdWithGeneration, recovered);
+            _lastWatchedRevision = _leaderAdapter.LastBatchRevision - 1;
             process.PostInput(
                 new HandshakeInput(
-                    process.BeginHandshake(BootstrapMachine.ExternalBackendMemberId) with
+                    process.CreateOutgoingHandshake(BootstrapMachine.ExternalBackendMemberId) with
                     {
                         From = BootstrapMachine.ExternalBackendMemberId,
                         MaxFeatureLevel = int.MaxValue,
@@ -139,48 +141,48 @@ internal sealed class SimulatedEtcd
 
         public void SendToLeader(PeerMessage message)
         {
-            _etcdLeader.Receive(message);
+            _leaderAdapter.ReceiveFromMember(message);
             FlushOutbox();
             WriteNextBatch();
             if (message is MemberStatus status)
             {
-                _etcd._memberStatuses[_process.IdWithGeneration] = status;
+                _etcd._memberStatuses[_memberProcess.MemberIdWithGeneration] = status;
             }
 
-            if (_etcdLeader.DequeueReads() is { Count: > 0 } reads)
+            if (_leaderAdapter.DequeueReads() is { Count: > 0 } reads)
             {
-                var missingRanges = _etcdLeader.GetMissingLogRanges();
-                _etcd.SendRequest(_process, () =>
+                var missingRanges = _leaderAdapter.GetMissingLogRanges();
+                _etcd.SendRequest(_memberProcess, () =>
                 {
                     var found = _etcd.ReadRanges(missingRanges);
                     return () =>
                     {
-                        _etcdLeader.ConfirmReads(found, reads);
+                        _leaderAdapter.ConfirmReads(found, reads);
                         FlushOutbox();
                     };
                 });
             }
         }
 
-        public void OnSnapshotSaved(Raft.LogIndex index) => _etcdLeader.OnSnapshotSaved(index);
+        public void OnSnapshotSaved(Raft.LogIndex index) => _leaderAdapter.OnSnapshotSaved(index);
 
         /// <summary>What its snapshot ends with must stay, and must still be there.</summary>
         private Action RegisterMember()
         {
-            _etcd._snapshotRevisions[_process.Id] = _etcdLeader.LastRevision;
+            _etcd._snapshotRevisions[_memberProcess.MemberId] = _leaderAdapter.LastBatchRevision;
             _etcd._clusterTimeMs =
                 _etcd._clusterTimeMs > 0
                     ? _etcd._clusterTimeMs
-                    : _process.Host.Clock.GetWallClockMs(_etcd._world.EventQueue.Now);
+                    : _memberProcess.Host.Clock.GetWallClockMs(_etcd._world.EventQueue.Now);
             if (
-                !_etcdLeader.MatchesLastBatch(
-                    _etcd._putHistory.Find(put => put.CreateRevision >= _etcdLeader.LastRevision)
+                !_leaderAdapter.MatchesLastBatch(
+                    _etcd._putHistory.Find(put => put.CreateRevision >= _leaderAdapter.LastBatchRevision)
                 )
             )
             {
                 throw new InvariantViolationException(
                     "EtcdLogIntegrity",
-                    $"M{_process.Id} does not find what it had last, at revision {_etcdLeader.LastRevision}"
+                    $"M{_memberProcess.MemberId} does not find what it had last, at revision {_leaderAdapter.LastBatchRevision}"
                 );
             }
 
@@ -202,11 +204,11 @@ internal sealed class SimulatedEtcd
                 ._putHistory.Skip(_etcd._putHistory.FindLastIndex(put => put.ModRevision <= _lastWatchedRevision) + 1)
                 .Take(maxEvents)
                 .ToList();
-            _etcdLeader.AppendBatches(events, _process.Now);
+            _leaderAdapter.AppendBatches(events, _memberProcess.Now);
             _lastWatchedRevision = events.LastOrDefault()?.ModRevision ?? _lastWatchedRevision;
             FlushOutbox();
             WriteNextBatch();
-            _process.ScheduleAction(
+            _memberProcess.ScheduleAction(
                 _etcd._random.NextInRange(
                     TimeSpan.FromMicroseconds(100),
                     TimeSpan.FromMilliseconds(_etcd._random.NextBool(0.02) ? 1000 : 5)
@@ -217,7 +219,7 @@ internal sealed class SimulatedEtcd
 
         private void WriteNextBatch()
         {
-            if (_etcdLeader.DequeueBatch(_process.Now) is not var (name, value))
+            if (_leaderAdapter.DequeueBatch(_memberProcess.Now) is not var (name, value))
             {
                 return;
             }
@@ -231,84 +233,92 @@ internal sealed class SimulatedEtcd
                 );
             }
 
-            _etcd.SendRequest(_process, () =>
+            _etcd.SendRequest(_memberProcess, () =>
             {
                 _etcd.Put(name, value);
                 return () =>
                 {
-                    _etcdLeader.OnBatchStored();
+                    _leaderAdapter.OnBatchStored();
                     WriteNextBatch();
                 };
             });
         }
 
-        private void SendHeartbeat() => _etcd.SendRequest(_process, () => () =>
+        private void SendHeartbeat() => _etcd.SendRequest(_memberProcess, () => () =>
                 {
-                    _etcdLeader.SendHeartbeat();
+                    _leaderAdapter.SendHeartbeat();
                     FlushOutbox();
-                    _process.ScheduleAction(HeartbeatInterval, SendHeartbeat);
+                    _memberProcess.ScheduleAction(HeartbeatInterval, SendHeartbeat);
                 });
 
         /// <summary>
         /// Whoever holds the lease makes the age; and members hear of each other, and tell what may go.
         /// </summary>
-        private void RunMaintenance() => _etcd.SendRequest(_process, () =>
+        private void RunMaintenance() => _etcd.SendRequest(_memberProcess, () =>
             {
                 var now = _etcd._world.EventQueue.Now;
-                if (_etcd._leaseHolder == this || now >= _etcd._leaseExpiresAt)
+                if (_etcd._leaseHolderConnection == this || now >= _etcd._leaseExpiresAt)
                 {
-                    (_etcd._leaseHolder, _etcd._leaseExpiresAt) = (this, now + LeaseDuration);
+                    (_etcd._leaseHolderConnection, _etcd._leaseExpiresAt) = (this, now + LeaseDuration);
                 }
 
-                var holdsLease = _etcd._leaseHolder == this;
-                var (clusterTimeMs, requestedAt) = (_etcd._clusterTimeMs, _process.Now);
-                _etcd._snapshotRevisions[_process.Id] = Math.Max(
-                    _etcd._snapshotRevisions[_process.Id],
-                    _etcdLeader.SnapshotRevision
+                var holdsLease = _etcd._leaseHolderConnection == this;
+                var (clusterTimeMs, requestedAt) = (_etcd._clusterTimeMs, _memberProcess.Now);
+                _etcd._snapshotRevisions[_memberProcess.MemberId] = Math.Max(
+                    _etcd._snapshotRevisions[_memberProcess.MemberId],
+                    _leaderAdapter.SnapshotRevision
                 );
                 _etcd.TrimKeysCoveredBySnapshots();
                 return () =>
                 {
-                    _etcdLeader.ClusterClock.Observe(clusterTimeMs, requestedAt, _process.Now);
+                    _leaderAdapter.ClusterClock.Observe(clusterTimeMs, requestedAt, _memberProcess.Now);
                     if (
                         holdsLease
                         && _etcd._clusterTimeMs == clusterTimeMs
-                        && _etcdLeader.ClusterClock.Estimate(_process.Now) is { } estimateMs
+                        && _leaderAdapter.ClusterClock.Estimate(_memberProcess.Now) is { } estimateMs
                     )
                     {
-                        _etcdLeader.ClusterClock.Observe(_etcd._clusterTimeMs = estimateMs, _process.Now, _process.Now);
+                        _leaderAdapter.ClusterClock.Observe(
+                            _etcd._clusterTimeMs = estimateMs,
+                            _memberProcess.Now,
+                            _memberProcess.Now
+                        );
                     }
 
                     foreach (
                         var (other, status) in _etcd._memberStatuses.Where(other =>
-                            other.Key != _process.IdWithGeneration
+                            other.Key != _memberProcess.MemberIdWithGeneration
                         )
                     )
                     {
-                        _process.PostInput(new PeerMessageInput(other, status));
+                        _memberProcess.PostInput(new PeerMessageInput(other, status));
                     }
 
                     foreach (
                         var handshake in _etcd
-                            ._world.Hosts.Where(host => host.MemberId != _process.Id && host.Process is not null)
-                            .Select(host => host.Process!.BeginHandshake(_process.IdWithGeneration))
+                            ._world.Hosts.Where(host =>
+                                host.MemberId != _memberProcess.MemberId && host.Process is not null
+                            )
+                            .Select(host =>
+                                host.Process!.CreateOutgoingHandshake(_memberProcess.MemberIdWithGeneration)
+                            )
                             .Where(_postedHandshakes.Add)
                     )
                     {
-                        _process.PostInput(new HandshakeInput(handshake));
+                        _memberProcess.PostInput(new HandshakeInput(handshake));
                     }
 
                     WriteNextBatch();
-                    _process.ScheduleAction(TimeSpan.FromSeconds(1), RunMaintenance);
+                    _memberProcess.ScheduleAction(TimeSpan.FromSeconds(1), RunMaintenance);
                 };
             });
 
         private void FlushOutbox()
         {
-            _etcdLeader.Outbox.ForEach(message =>
-                _process.PostInput(new PeerMessageInput(BootstrapMachine.ExternalBackendMemberId, message))
+            _leaderAdapter.Outbox.ForEach(message =>
+                _memberProcess.PostInput(new PeerMessageInput(BootstrapMachine.ExternalBackendMemberId, message))
             );
-            _etcdLeader.Outbox.Clear();
+            _leaderAdapter.Outbox.Clear();
         }
     }
 }

@@ -14,7 +14,7 @@ public sealed class InjectedBugTests
     public void Patch_applies_to_the_current_sources(string name)
     {
         Prerequisite.RequirePrograms("git");
-        var patch = InjectedBug.All.Single(bug => bug.Name == name).PatchFile;
+        var patch = InjectedBug.All.Single(bug => bug.Name == name).PatchPath;
         var startInfo = new ProcessStartInfo("git", ["apply", "--check", patch])
         {
             WorkingDirectory = TestSupport.Repository.Root,
@@ -41,8 +41,8 @@ public sealed class InjectedBugTests
     public void Each_injected_bug_has_exactly_one_patch()
     {
         var files = Directory
-            .GetFiles(Path.GetDirectoryName(InjectedBug.All[0].PatchFile)!, "*.patch")
+            .GetFiles(Path.GetDirectoryName(InjectedBug.All[0].PatchPath)!, "*.patch")
             .Order(StringComparer.Ordinal);
-        Assert.Equal(InjectedBug.All.Select(bug => bug.PatchFile).Order(StringComparer.Ordinal), files);
+        Assert.Equal(InjectedBug.All.Select(bug => bug.PatchPath).Order(StringComparer.Ordinal), files);
     }
 }

@@ -30,11 +30,11 @@ public sealed class LabExperimentTests
     [Fact]
     public void Interactive_run_and_replay_of_its_faults_reach_the_same_state()
     {
-        var interactive = new LabExperiment(7, MemberCount, new ManualFault(FromMilliseconds(5_000), "power-1"));
+        var interactive = new LabExperiment(7, MemberCount, new ManualFault(MillisecondsToInstant(5_000), "power-1"));
         RunInSteps(interactive, 1_000, stepMs: 16);
         interactive.ScheduleFaults([
-            new ManualFault(FromMilliseconds(500), "power-1"),
-            new ManualFault(FromMilliseconds(3_500), "start-2"),
+            new ManualFault(MillisecondsToInstant(500), "power-1"),
+            new ManualFault(MillisecondsToInstant(3_500), "start-2"),
         ]); // Nothing else any more, and the first is past.
         RunInSteps(interactive, 2_000, stepMs: 16);
         interactive.InjectFault("kill-2");
@@ -44,9 +44,9 @@ public sealed class LabExperimentTests
 
         ManualFault[] faults =
         [
-            new(FromMilliseconds(2_000), "kill-2"),
-            new(FromMilliseconds(3_500), "power-4"),
-            new(FromMilliseconds(3_500), "start-2"),
+            new(MillisecondsToInstant(2_000), "kill-2"),
+            new(MillisecondsToInstant(3_500), "power-4"),
+            new(MillisecondsToInstant(3_500), "start-2"),
         ];
         Assert.Equal(
             RunAndDescribeMembers(interactive, 6_000),
@@ -69,7 +69,7 @@ public sealed class LabExperimentTests
             List<ManualFault> faults = [];
             for (var timeMs = 1_000L; timeMs < 20_000; timeMs += random.NextInRange(10, 1_500))
             {
-                experiment.RunUntil(FromMilliseconds(timeMs));
+                experiment.RunUntil(MillisecondsToInstant(timeMs));
                 faults.Add(
                     new ManualFault(
                         experiment.World.EventQueue.Now,
@@ -81,7 +81,7 @@ public sealed class LabExperimentTests
 
             HealAllFaults(experiment);
             var positionBefore = experiment.World.Checkers.ReferenceStatePosition;
-            experiment.RunUntil(FromMilliseconds(40_000));
+            experiment.RunUntil(MillisecondsToInstant(40_000));
             Assert.True(
                 experiment.Violation is null,
                 $"seed {seed}: {experiment.Violation?.Message}; {string.Join(", ", faults)}"
@@ -143,16 +143,16 @@ public sealed class LabExperimentTests
 
     private static void RunInSteps(LabExperiment experiment, long untilMs, int stepMs)
     {
-        while (experiment.World.EventQueue.Now < FromMilliseconds(untilMs))
+        while (experiment.World.EventQueue.Now < MillisecondsToInstant(untilMs))
         {
             var next = experiment.World.EventQueue.Now + TimeSpan.FromMilliseconds(stepMs);
-            experiment.RunUntil(next < FromMilliseconds(untilMs) ? next : FromMilliseconds(untilMs));
+            experiment.RunUntil(next < MillisecondsToInstant(untilMs) ? next : MillisecondsToInstant(untilMs));
         }
     }
 
     private static string RunAndDescribeMembers(LabExperiment experiment, long ms)
     {
-        experiment.RunUntil(FromMilliseconds(ms));
+        experiment.RunUntil(MillisecondsToInstant(ms));
         return string.Join(
             '\n',
             experiment.World.Hosts.Select(host =>
@@ -163,5 +163,5 @@ public sealed class LabExperimentTests
         );
     }
 
-    private static Instant FromMilliseconds(long ms) => new(1000 * ms);
+    private static Instant MillisecondsToInstant(long ms) => new(1000 * ms);
 }

@@ -5,7 +5,7 @@ namespace Ordo.Simulation.Tests.Runner;
 /// <summary>Runs simulated clusters under faults, with all checkers watching.</summary>
 public sealed class ClusterSimulationTests
 {
-    private const int FreshSeedCount = 500;
+    private const int RandomSeedCount = 500;
 
     [Fact]
     public void The_first_seeds_violate_no_invariant() =>
@@ -13,7 +13,7 @@ public sealed class ClusterSimulationTests
 
     [Fact]
     [Tier(TestTier.All)]
-    public void Fresh_seeds_violate_no_invariant() => RunSeeds((ulong)TestSeed.Get(), count: FreshSeedCount);
+    public void Fresh_seeds_violate_no_invariant() => RunSeeds((ulong)TestSeed.Get(), count: RandomSeedCount);
 
     [Fact]
     [Tier(TestTier.All)]

@@ -15,8 +15,8 @@ public sealed class DeterminismTests
     {
         using var first = new HashingWriter();
         using var second = new HashingWriter();
-        var run = SimulationRun.Run(seed, trace: first);
-        var rerun = SimulationRun.Run(seed, trace: second);
+        var run = SimulationResult.RunSeed(seed, trace: first);
+        var rerun = SimulationResult.RunSeed(seed, trace: second);
         Assert.True(first.LineCount > 10_000, $"only {first.LineCount} lines");
         Assert.Equal((run.EventCount, first.LineCount, first.Hash), (rerun.EventCount, second.LineCount, second.Hash));
     }
@@ -24,7 +24,10 @@ public sealed class DeterminismTests
     [Fact]
     public void Tracing_does_not_change_the_run()
     {
-        Assert.Equal(SimulationRun.Run(4, trace: new HashingWriter()).EventCount, SimulationRun.Run(4).EventCount);
+        Assert.Equal(
+            SimulationResult.RunSeed(4, trace: new HashingWriter()).EventCount,
+            SimulationResult.RunSeed(4).EventCount
+        );
     }
 
     [Fact]
@@ -32,8 +35,8 @@ public sealed class DeterminismTests
     {
         using var first = new HashingWriter();
         using var second = new HashingWriter();
-        SimulationRun.Run(5, trace: first);
-        SimulationRun.Run(6, trace: second);
+        SimulationResult.RunSeed(5, trace: first);
+        SimulationResult.RunSeed(6, trace: second);
         Assert.NotEqual(first.Hash, second.Hash);
     }
 

@@ -9,7 +9,7 @@ public sealed class FaultKindTests
     public void Reports_uncovered_fault_kinds_and_counters_after_100_seeds()
     {
         var totals = new RunTotals();
-        var run = SimulationRun.Run(1);
+        var run = SimulationResult.RunSeed(1);
         for (var seeds = 0; seeds < 99; seeds++)
         {
             totals.Add(run);
@@ -17,21 +17,21 @@ public sealed class FaultKindTests
 
         Assert.Empty(totals.GetMissingCoverage());
         totals.Add(run);
-        var zeroCounters = RunTotals.RequiredCounters.Where(name =>
+        var zeroCounters = RunTotals.RequiredCounterNames.Where(name =>
             run.Counters.GetAll().Single(counter => counter.Name == name).Count == 0
         );
         Assert.Equal(
             FaultKind.All.Select(kind => kind.Name).Except(run.FaultCounts.Keys),
-            totals.GetMissingCoverage().Except(RunTotals.RequiredCounters)
+            totals.GetMissingCoverage().Except(RunTotals.RequiredCounterNames)
         );
         Assert.Equal(
             zeroCounters,
             totals
                 .GetMissingCoverage()
-                .Intersect(RunTotals.RequiredCounters)
-                .OrderBy(name => Array.IndexOf(RunTotals.RequiredCounters, name))
+                .Intersect(RunTotals.RequiredCounterNames)
+                .OrderBy(name => Array.IndexOf(RunTotals.RequiredCounterNames, name))
         );
-        Assert.Contains(nameof(SimulationCounters.ReadsDuringLeaderFault), RunTotals.RequiredCounters);
+        Assert.Contains(nameof(SimulationCounters.ReadsDuringLeaderFault), RunTotals.RequiredCounterNames);
     }
 
     [Fact]

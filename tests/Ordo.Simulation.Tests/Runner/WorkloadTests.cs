@@ -93,7 +93,7 @@ public sealed class WorkloadTests
             ),
             _ => null,
         };
-        return command is null ? null : new GeneratedRequest(command, Session: null, Principal.System);
+        return command is null ? null : new GeneratedRequest(command, SessionRequestId: null, Principal.System);
     }
 
     private static void RunWithoutCluster(ulong seed)
@@ -117,7 +117,7 @@ public sealed class WorkloadTests
                     ?? generator.NextRequest(snapshots.NeverReloadedState);
                 var origin = new Origin(new MemberId(1), Incarnation: 1, (ulong)number);
                 var timeMs =
-                    state.TimeMs + (random.NextBool(0.002) ? SessionTable.IdleTimeoutMs + 1 : random.Next(100));
+                    state.ClusterTimeMs + (random.NextBool(0.002) ? SessionTable.IdleTimeoutMs + 1 : random.Next(100));
                 var bytes = new ByteWriter();
                 CommandCodec.Encode(bytes, origin, timeMs, session, command, wallClockMs: timeMs + 1, principal);
 
@@ -128,8 +128,8 @@ public sealed class WorkloadTests
                     result
                 );
                 generator.OnResult(command, result);
-                snapshots.OnApplied(bytes.WrittenSpan, execution, state.Hash);
-                uniquenessChecker.OnApplied(execution);
+                snapshots.OnCommandApplied(bytes.WrittenSpan, execution, state.Hash);
+                uniquenessChecker.OnCommandApplied(execution);
                 backup = number == backupAfter ? new InMemoryBackup(state) : backup;
             }
 

@@ -5,7 +5,7 @@ namespace Ordo.Systems.Tests.Hosting;
 public sealed class ConnectionTableTests
 {
     private readonly ConnectionTable _table = new(capacity: 6);
-    private readonly List<string> _closedConnections = [];
+    private readonly List<string> _closedConnectionNames = [];
 
     [Fact]
     public void Full_server_evicts_the_oldest_silent_connection_not_the_active_one()
@@ -13,7 +13,7 @@ public sealed class ConnectionTableTests
         var server = new ConnectionTable.ServerConnections(_table, maxConnections: 3);
         AddConnection(server, "peer").MarkActive();
         AddSilentConnections(server, "a", "b", "c", "d");
-        Assert.Equal(["a", "b"], _closedConnections);
+        Assert.Equal(["a", "b"], _closedConnectionNames);
     }
 
     [Fact]
@@ -28,7 +28,7 @@ public sealed class ConnectionTableTests
             peer.MarkActive();
         }
 
-        Assert.Equal(["a", "b"], _closedConnections);
+        Assert.Equal(["a", "b"], _closedConnectionNames);
     }
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class ConnectionTableTests
         AddSilentConnections(quiet, "first");
         AddSilentConnections(flooded, "a", "b", "c", "d", "e", "f");
         AddSilentConnections(quiet, "second");
-        Assert.Equal(["a", "b"], _closedConnections);
+        Assert.Equal(["a", "b"], _closedConnectionNames);
     }
 
     [Fact]
@@ -56,11 +56,11 @@ public sealed class ConnectionTableTests
         evicted.MarkActive();
         evicted.Dispose();
         AddSilentConnections(server, "c");
-        Assert.Equal(["a", "b"], _closedConnections);
+        Assert.Equal(["a", "b"], _closedConnectionNames);
     }
 
     private ConnectionTable.Entry AddConnection(ConnectionTable.ServerConnections server, string name) =>
-        server.Add(() => _closedConnections.Add(name));
+        server.Add(() => _closedConnectionNames.Add(name));
 
     private void AddSilentConnections(ConnectionTable.ServerConnections server, params string[] names) =>
         Array.ForEach(names, name => AddConnection(server, name));

@@ -12,7 +12,7 @@ namespace Ordo.Transfer.Tests.Classic;
 /// </summary>
 internal sealed class LossyTransferSimulation
 {
-    private const int MaxLosses = ClassicSender.MaxTransmissions - 1;
+    private const int MaxLosses = StopAndWaitSender.MaxTransmissions - 1;
 
     /// <summary>
     /// The receiver answers for one second after the end: the second transmission from then on must find an answer.
@@ -31,28 +31,30 @@ internal sealed class LossyTransferSimulation
     private readonly SeededRandom _random;
     private readonly PriorityQueue<(Peer To, byte[] Datagram), (long ArrivalTime, int Sequence)> _inFlight = new();
     private readonly byte[] _content;
-    private readonly ClassicSender _sender;
+    private readonly StopAndWaitSender _sender;
     private int _nextSequence;
-    private int _losses;
-    private int _lossesAfterStore;
+    private int _lossCount;
+    private int _lossCountAfterStore;
 
     public LossyTransferSimulation(ulong seed, byte[] content, int bufferSize)
     {
         _random = new SeededRandom(seed);
         _content = content;
-        Receiver = new ClassicReceiverHarness(new ClassicReceiverOptions { BufferSize = bufferSize });
-        _sender = new ClassicSender(Server, "file", content.Length, supportsFastMode: false);
+        ReceiverHarness = new StopAndWaitReceiverHarness(
+            new StopAndWaitReceiverOptions { MaxDatagramSize = bufferSize }
+        );
+        _sender = new StopAndWaitSender(Server, "file", content.Length, supportsFastMode: false);
     }
 
-    public ClassicReceiverHarness Receiver { get; }
+    public StopAndWaitReceiverHarness ReceiverHarness { get; }
 
-    private bool IsFileStored => Receiver.StoredFiles.Count > 0;
+    private bool IsFileStored => ReceiverHarness.StoredFiles.Count > 0;
 
     /// <summary>Runs until the sender is done, and what is underway has arrived.</summary>
-    public ClassicSenderAction Run()
+    public StopAndWaitSenderAction Run()
     {
-        var action = ExecuteAction(_sender.SendStartMessage(Receiver.Now));
-        while (action == ClassicSenderAction.Wait || _inFlight.Count > 0)
+        var action = ExecuteAction(_sender.SendStartMessage(ReceiverHarness.Now));
+        while (action == StopAndWaitSenderAction.Wait || _inFlight.Count > 0)
         {
             if (
                 _inFlight.TryPeek(out var packet, out var priority)
@@ -60,57 +62,57 @@ internal sealed class LossyTransferSimulation
             )
             {
                 _inFlight.Dequeue();
-                Receiver.AdvanceTimeTo(new Instant(priority.ArrivalTime));
+                ReceiverHarness.AdvanceTimeTo(new Instant(priority.ArrivalTime));
                 var nextAction = DeliverDatagram(packet.To, packet.Datagram);
-                action = action == ClassicSenderAction.Wait ? nextAction : action;
+                action = action == StopAndWaitSenderAction.Wait ? nextAction : action;
             }
             else
             {
-                Receiver.AdvanceTimeTo(_sender.Deadline);
-                action = ExecuteAction(_sender.Tick(Receiver.Now));
+                ReceiverHarness.AdvanceTimeTo(_sender.Deadline);
+                action = ExecuteAction(_sender.Tick(ReceiverHarness.Now));
             }
         }
 
         return action;
     }
 
-    private ClassicSenderAction DeliverDatagram(Peer to, byte[] datagram)
+    private StopAndWaitSenderAction DeliverDatagram(Peer to, byte[] datagram)
     {
         if (to == Server)
         {
-            Receiver.DeliverDatagram(Client, datagram);
-            while (Receiver.SentDatagrams.TryDequeue(out var response))
+            ReceiverHarness.DeliverDatagram(Client, datagram);
+            while (ReceiverHarness.SentDatagrams.TryDequeue(out var response))
             {
                 Send(response.To, response.Datagram);
             }
 
-            return ClassicSenderAction.Wait;
+            return StopAndWaitSenderAction.Wait;
         }
 
         var action = _sender.HandleDatagram(Server, datagram);
-        if (action != ClassicSenderAction.Wait)
+        if (action != StopAndWaitSenderAction.Wait)
         {
-            _losses = 0;
+            _lossCount = 0;
         }
 
         return ExecuteAction(action);
     }
 
-    private ClassicSenderAction ExecuteAction(ClassicSenderAction action)
+    private StopAndWaitSenderAction ExecuteAction(StopAndWaitSenderAction action)
     {
-        if (action == ClassicSenderAction.ReadFile)
+        if (action == StopAndWaitSenderAction.ReadFile)
         {
             _content.AsSpan((int)_sender.AckedBytes, _sender.PayloadBuffer.Length).CopyTo(_sender.PayloadBuffer);
-            action = _sender.OnPayloadFilled(Receiver.Now);
+            action = _sender.OnPayloadFilled(ReceiverHarness.Now);
         }
 
-        if (action != ClassicSenderAction.Send)
+        if (action != StopAndWaitSenderAction.Send)
         {
             return action;
         }
 
         Send(Server, _sender.PendingDatagram.ToArray());
-        return ClassicSenderAction.Wait;
+        return StopAndWaitSenderAction.Wait;
     }
 
     private void Send(Peer to, byte[] datagram)
@@ -119,17 +121,21 @@ internal sealed class LossyTransferSimulation
         {
             if (CanDropDatagram() && _random.NextBool(FaultProbability))
             {
-                _losses++;
-                _lossesAfterStore += IsFileStored ? 1 : 0;
+                _lossCount++;
+                _lossCountAfterStore += IsFileStored ? 1 : 0;
                 continue;
             }
 
             var extraDelay = _random.NextBool(FaultProbability)
                 ? _random.NextInRange(TimeSpan.Zero, MaxExtraDelay)
                 : TimeSpan.Zero;
-            _inFlight.Enqueue((to, datagram), ((Receiver.Now + LinkDelay + extraDelay).Microseconds, _nextSequence++));
+            _inFlight.Enqueue(
+                (to, datagram),
+                ((ReceiverHarness.Now + LinkDelay + extraDelay).Microseconds, _nextSequence++)
+            );
         }
     }
 
-    private bool CanDropDatagram() => IsFileStored ? _lossesAfterStore < MaxLossesAfterStore : _losses < MaxLosses;
+    private bool CanDropDatagram() =>
+        IsFileStored ? _lossCountAfterStore < MaxLossesAfterStore : _lossCount < MaxLosses;
 }

@@ -34,7 +34,7 @@ public sealed class LossyTransferTests
     {
         foreach (var seed in TestSeed.GetSeeds(20))
         {
-            AssertArrivesIntact(seed, CreateContent(seed, size), ClassicReceiverOptions.DefaultBufferSize);
+            AssertArrivesIntact(seed, CreateContent(seed, size), StopAndWaitReceiverOptions.DefaultMaxDatagramSize);
         }
     }
 
@@ -42,7 +42,7 @@ public sealed class LossyTransferTests
     public void Ten_megabyte_file_arrives_intact()
     {
         var seed = (ulong)TestSeed.Get();
-        AssertArrivesIntact(seed, CreateContent(seed, 10_000_000), ClassicReceiverOptions.DefaultBufferSize);
+        AssertArrivesIntact(seed, CreateContent(seed, 10_000_000), StopAndWaitReceiverOptions.DefaultMaxDatagramSize);
     }
 
     [Fact]
@@ -60,17 +60,20 @@ public sealed class LossyTransferTests
     {
         var simulation = new LossyTransferSimulation(seed, content, bufferSize);
         var result = simulation.Run();
-        Assert.True(result == ClassicSenderAction.Done, $"seed {seed}: {result}");
-        Assert.NotEmpty(simulation.Receiver.StoredFiles);
-        Assert.All(simulation.Receiver.StoredFiles, file =>
+        Assert.True(result == StopAndWaitSenderAction.Done, $"seed {seed}: {result}");
+        Assert.NotEmpty(simulation.ReceiverHarness.StoredFiles);
+        Assert.All(simulation.ReceiverHarness.StoredFiles, file =>
             Assert.True(content.AsSpan().SequenceEqual(file.Bytes), $"seed {seed}")
         );
         Assert.True(
-            simulation.Receiver.StoredFiles.Count == 1 || content.Length <= 3 * bufferSize,
-            $"seed {seed}: {simulation.Receiver.StoredFiles.Count} files"
+            simulation.ReceiverHarness.StoredFiles.Count == 1 || content.Length <= 3 * bufferSize,
+            $"seed {seed}: {simulation.ReceiverHarness.StoredFiles.Count} files"
         );
-        simulation.Receiver.AdvanceTime(ClassicReceiver.IdleTimeout);
-        Assert.Equal((0, 0), (simulation.Receiver.Receiver.SessionCount, simulation.Receiver.OpenFileCount));
+        simulation.ReceiverHarness.AdvanceTime(StopAndWaitReceiver.IdleTimeout);
+        Assert.Equal(
+            (0, 0),
+            (simulation.ReceiverHarness.Receiver.SessionCount, simulation.ReceiverHarness.OpenFileCount)
+        );
     }
 
     private static byte[] CreateContent(ulong seed, int size)

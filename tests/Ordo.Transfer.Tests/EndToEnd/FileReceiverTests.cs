@@ -22,7 +22,7 @@ public sealed class FileReceiverTests : IDisposable
     [Fact]
     public async Task Serves_ten_concurrent_clients()
     {
-        using var receiver = new ClassicReceiverFixture(new InboxOptions(_destinationFolder.Path));
+        using var receiver = new StopAndWaitReceiverFixture(new InboxOptions(_destinationFolder.Path));
         var clients = Enumerable
             .Range(0, 10)
             .Select(client =>
@@ -33,7 +33,7 @@ public sealed class FileReceiverTests : IDisposable
                     TaskScheduler.Default
                 )
             );
-        Assert.All(await Task.WhenAll(clients), result => Assert.Equal(ClassicSenderAction.Done, result));
+        Assert.All(await Task.WhenAll(clients), result => Assert.Equal(StopAndWaitSenderAction.Done, result));
         for (var client = 0; client < 10; client++)
         {
             Assert.Equal(
@@ -42,24 +42,24 @@ public sealed class FileReceiverTests : IDisposable
             );
         }
 
-        Assert.Equal(10, _destinationFolder.EntryNames.Count);
+        Assert.Equal(10, _destinationFolder.FileAndFolderNames.Count);
     }
 
     [Fact]
     public void Transfers_a_file_with_the_maximum_buffer_size()
     {
-        using var receiver = new ClassicReceiverFixture(
+        using var receiver = new StopAndWaitReceiverFixture(
             new InboxOptions(_destinationFolder.Path),
-            new ClassicReceiverOptions { BufferSize = 65_507 }
+            new StopAndWaitReceiverOptions { MaxDatagramSize = 65_507 }
         );
-        Assert.Equal(ClassicSenderAction.Done, receiver.SendFile(CreateRandomFile("a", 10_000_000), "a"));
+        Assert.Equal(StopAndWaitSenderAction.Done, receiver.SendFile(CreateRandomFile("a", 10_000_000), "a"));
         Assert.Equal(File.ReadAllBytes(_sourceFolder["a"]), File.ReadAllBytes(_destinationFolder["a"]));
     }
 
     [Fact]
     public void Reports_the_stored_name_when_the_requested_name_exists()
     {
-        using var receiver = new ClassicReceiverFixture(new InboxOptions(_destinationFolder.Path));
+        using var receiver = new StopAndWaitReceiverFixture(new InboxOptions(_destinationFolder.Path));
         var path = CreateRandomFile("a", 10);
         receiver.SendFile(path, "a");
         receiver.SendFile(path, "x/a");
@@ -70,7 +70,7 @@ public sealed class FileReceiverTests : IDisposable
     [Fact]
     public async Task Rejected_starts_get_no_response_and_are_reported_locally()
     {
-        using var receiver = new ClassicReceiverFixture(
+        using var receiver = new StopAndWaitReceiverFixture(
             new InboxOptions(_destinationFolder.Path) { MaxFileSize = 100 }
         );
         using var socket = Connect(receiver);
@@ -89,9 +89,9 @@ public sealed class FileReceiverTests : IDisposable
     public async Task Random_traffic_from_other_peers_does_not_disturb_a_transfer()
     {
         var random = new SeededRandom((ulong)TestSeed.Get());
-        using var receiver = new ClassicReceiverFixture(
+        using var receiver = new StopAndWaitReceiverFixture(
             new InboxOptions(_destinationFolder.Path) { Overwrite = true },
-            new ClassicReceiverOptions { MaxSessions = 16 }
+            new StopAndWaitReceiverOptions { MaxSessions = 16 }
         );
         var attackers = Enumerable.Range(0, 6).Select(_ => Connect(receiver)).ToList();
         using var client = Connect(receiver);
@@ -146,7 +146,7 @@ public sealed class FileReceiverTests : IDisposable
         return _sourceFolder[name];
     }
 
-    private static Socket Connect(ClassicReceiverFixture receiver)
+    private static Socket Connect(StopAndWaitReceiverFixture receiver)
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         socket.Connect(receiver.LocalEndPoint);

@@ -148,7 +148,7 @@ public sealed class TransferCommandTests : IDisposable
             )
         );
         Assert.Equal(0, await receiver.InterruptAsync());
-        Assert.Empty(_destinationFolder.EntryNames);
+        Assert.Empty(_destinationFolder.FileAndFolderNames);
     }
 
     private static async Task<bool> TryExchangeAsync(UdpClient client, string message)
@@ -168,7 +168,7 @@ public sealed class TransferCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Exceeding_the_file_size_limit_fails_only_that_classic_upload()
+    public async Task Exceeding_the_file_size_limit_fails_only_that_stop_and_wait_upload()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "needs ulimit");
         var port = AllocatePort();
@@ -203,7 +203,7 @@ public sealed class TransferCommandTests : IDisposable
             "--classic"
         );
         Assert.Equal(0, (await smallSender.WaitForResultAsync()).ExitCode);
-        Assert.Equal(["small"], _destinationFolder.EntryNames);
+        Assert.Equal(["small"], _destinationFolder.FileAndFolderNames);
     }
 
     [Fact]

@@ -10,7 +10,7 @@ public sealed class TransferFaultTests : IAsyncDisposable
     private const string TimeoutSeconds = "300";
 
     private readonly TemporaryFolder _sourceFolder = new();
-    private readonly TemporaryFolder _inbox = new();
+    private readonly TemporaryFolder _inboxFolder = new();
     private readonly List<TestProcess> _processes = [];
     private readonly string _receiverPort = $"{FreePorts.AllocateUdp()}";
     private readonly string _relayPort = $"{FreePorts.AllocateUdp()}";
@@ -23,7 +23,7 @@ public sealed class TransferFaultTests : IAsyncDisposable
         }
 
         _sourceFolder.Dispose();
-        _inbox.Dispose();
+        _inboxFolder.Dispose();
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class TransferFaultTests : IAsyncDisposable
 
         await receiver.KillAsync();
         await relay.KillAsync();
-        Assert.False(File.Exists(_inbox[FileName]));
+        Assert.False(File.Exists(_inboxFolder[FileName]));
 
         // The new receiver takes the relay's port, so that the rest arrives at full speed.
         await StartReceiverAsync(_relayPort);
@@ -63,7 +63,7 @@ public sealed class TransferFaultTests : IAsyncDisposable
         var (_, _, sender) = await StartSlowTransferAsync();
 
         await sender.KillAsync();
-        Assert.False(File.Exists(_inbox[FileName]));
+        Assert.False(File.Exists(_inboxFolder[FileName]));
 
         await AssertArrivesIntactAsync(StartSender(_receiverPort, "--timeout", TimeoutSeconds));
     }
@@ -79,14 +79,14 @@ public sealed class TransferFaultTests : IAsyncDisposable
         await relay.WaitForErrorLineAsync(line => line.Contains("Ctrl-C ends it", StringComparison.Ordinal));
         var sender = StartSender(_relayPort, "--timeout", TimeoutSeconds);
         await Eventually.TrueAsync("a part of the file is stored", () =>
-            new DirectoryInfo(_inbox.Path).EnumerateFiles().Any(file => file.Length > 0)
+            new DirectoryInfo(_inboxFolder.Path).EnumerateFiles().Any(file => file.Length > 0)
         );
         return (receiver, relay, sender);
     }
 
     private async Task<TestProcess> StartReceiverAsync(string port)
     {
-        var receiver = TrackProcess(TransferProcess.Start("receive", port, "--dir", _inbox.Path));
+        var receiver = TrackProcess(TransferProcess.Start("receive", port, "--dir", _inboxFolder.Path));
         await receiver.WaitForOutputLineAsync(line => line.StartsWith("Server is ready", StringComparison.Ordinal));
         return receiver;
     }
@@ -98,7 +98,7 @@ public sealed class TransferFaultTests : IAsyncDisposable
     {
         (await sender.WaitForResultAsync()).AssertSuccess();
         Assert.True(
-            File.ReadAllBytes(_sourceFolder[FileName]).AsSpan().SequenceEqual(File.ReadAllBytes(_inbox[FileName]))
+            File.ReadAllBytes(_sourceFolder[FileName]).AsSpan().SequenceEqual(File.ReadAllBytes(_inboxFolder[FileName]))
         );
     }
 

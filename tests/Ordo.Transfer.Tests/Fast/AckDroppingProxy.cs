@@ -11,18 +11,18 @@ namespace Ordo.Transfer.Tests.Fast;
 /// </summary>
 internal sealed class AckDroppingProxy : IDisposable
 {
-    private readonly IPEndPoint _server;
+    private readonly IPEndPoint _receiverEndPoint;
     private readonly Socket _senderSideSocket = OpenSocket();
     private readonly Socket _receiverSideSocket = OpenSocket();
     private readonly Thread _thread;
-    private EndPoint? _client;
+    private EndPoint? _senderEndPoint;
     private ulong _sessionId;
     private volatile bool _shouldForwardAcks;
     private volatile bool _isStopped;
 
     public AckDroppingProxy(IPEndPoint server)
     {
-        _server = server;
+        _receiverEndPoint = server;
         _thread = new Thread(Run);
         _thread.Start();
     }
@@ -60,7 +60,7 @@ internal sealed class AckDroppingProxy : IDisposable
             if (_shouldForwardAcks && !wasHealed)
             {
                 wasHealed = true;
-                _senderSideSocket.SendTo(CreateUnknownSessionDatagram(), _client!);
+                _senderSideSocket.SendTo(CreateUnknownSessionDatagram(), _senderEndPoint!);
             }
 
             var ready = new List<Socket> { _senderSideSocket, _receiverSideSocket };
@@ -78,13 +78,13 @@ internal sealed class AckDroppingProxy : IDisposable
         Assert.True(DatagramHeader.TryRead(datagram, out var header));
         if (socket == _senderSideSocket)
         {
-            _client = from;
+            _senderEndPoint = from;
             _sessionId = header.Kind == DatagramKind.Data && !_shouldForwardAcks ? header.SessionId : _sessionId;
-            _receiverSideSocket.SendTo(datagram, SocketFlags.None, _server);
+            _receiverSideSocket.SendTo(datagram, SocketFlags.None, _receiverEndPoint);
         }
         else if (_shouldForwardAcks || header.Kind == DatagramKind.Accept)
         {
-            _senderSideSocket.SendTo(datagram, SocketFlags.None, _client!);
+            _senderSideSocket.SendTo(datagram, SocketFlags.None, _senderEndPoint!);
         }
     }
 

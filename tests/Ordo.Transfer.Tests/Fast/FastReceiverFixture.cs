@@ -12,7 +12,7 @@ namespace Ordo.Transfer.Tests.Fast;
 /// <summary>A receiver on a free port of this machine, with its thread.</summary>
 internal sealed class FastReceiverFixture : IReceiverReporter, IDisposable
 {
-    private readonly UdpPort _port;
+    private readonly UdpPort _udpPort;
     private readonly FileReceiver _receiver;
     private readonly Thread _thread;
 
@@ -24,10 +24,10 @@ internal sealed class FastReceiverFixture : IReceiverReporter, IDisposable
         FastReceiverOptions? options = null
     )
     {
-        _port = UdpPort.Open(new IPEndPoint(IPAddress.Loopback, port));
+        _udpPort = UdpPort.Open(new IPEndPoint(IPAddress.Loopback, port));
         var inbox = Inbox.Open((inboxOptions ?? new InboxOptions(directory)) with { Directory = directory });
         var fastReceiver = new FastReceiver(
-            _port,
+            _udpPort,
             inbox,
             this,
             (options ?? new FastReceiverOptions()) with
@@ -36,13 +36,13 @@ internal sealed class FastReceiverFixture : IReceiverReporter, IDisposable
             }
         );
         _receiver = new FileReceiver(
-            _port,
+            _udpPort,
             inbox,
             this,
-            new ClassicReceiverOptions
+            new StopAndWaitReceiverOptions
             {
                 SupportsFastMode = true,
-                MaxSessions = options?.MaxSessions ?? ClassicReceiverOptions.DefaultMaxSessions,
+                MaxSessions = options?.MaxSessions ?? StopAndWaitReceiverOptions.DefaultMaxSessions,
             },
             fastReceiver
         );
@@ -50,7 +50,7 @@ internal sealed class FastReceiverFixture : IReceiverReporter, IDisposable
         _thread.Start();
     }
 
-    public IPEndPoint LocalEndPoint => _port.LocalEndPoint;
+    public IPEndPoint LocalEndPoint => _udpPort.LocalEndPoint;
 
     public System.Collections.Concurrent.ConcurrentQueue<string> Errors { get; } = new();
 
@@ -61,10 +61,10 @@ internal sealed class FastReceiverFixture : IReceiverReporter, IDisposable
 
     public void OnReady() { }
 
-    public void OnClassicEvent(
-        ClassicSessionEvent sessionEvent,
+    public void OnStopAndWaitSessionEvent(
+        StopAndWaitSessionEvent sessionEvent,
         Peer from,
-        ClassicStartMessage start,
+        StopAndWaitStartMessage start,
         long received
     ) { }
 
@@ -92,6 +92,6 @@ internal sealed class FastReceiverFixture : IReceiverReporter, IDisposable
         _receiver.Stop();
         _thread.Join();
         _receiver.Dispose();
-        _port.Dispose();
+        _udpPort.Dispose();
     }
 }

@@ -13,7 +13,7 @@ namespace Ordo.Transfer.Tests.Fast;
 /// <summary>What strangers can do to a receiver: nothing that others notice.</summary>
 public sealed class FastReceiverRobustnessTests : IDisposable
 {
-    private readonly RecordingUdpPort _port = new();
+    private readonly RecordingUdpPort _udpPort = new();
     private readonly TransferDirectories _directories = new();
     private readonly FastReceiver _receiver;
     private int _rejectionCount;
@@ -22,7 +22,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
 
     public FastReceiverRobustnessTests() =>
         _receiver = new FastReceiver(
-            _port,
+            _udpPort,
             Inbox.Open(new InboxOptions(_directories.Destination)),
             new FakeReceiverReporter(
                 () => Interlocked.Increment(ref _rejectionCount),
@@ -51,9 +51,12 @@ public sealed class FastReceiverRobustnessTests : IDisposable
         {
             foreach (var kind in Enum.GetValues<DatagramKind>())
             {
-                _port.SentDatagrams.Clear();
+                _udpPort.SentDatagrams.Clear();
                 DeliverDatagram(new Peer(7, 7), CreateHandshakeDatagram(size, kind, (ulong)size));
-                Assert.True(_port.SentDatagrams.Sum(sent => sent.Datagram.Length) <= size, $"{kind} of {size} bytes");
+                Assert.True(
+                    _udpPort.SentDatagrams.Sum(sent => sent.Datagram.Length) <= size,
+                    $"{kind} of {size} bytes"
+                );
             }
         }
     }
@@ -76,10 +79,10 @@ public sealed class FastReceiverRobustnessTests : IDisposable
         SendHandshakes(HandshakesPerRoundTrip);
         var sessionId = OpenSession();
         SendHandshakes(HandshakesPerRoundTrip);
-        _port.SentDatagrams.Clear();
+        _udpPort.SentDatagrams.Clear();
         DeliverDatagram(new Peer(7, 7), CreateDataDatagram(sessionId, 0, 0, 0));
         _receiver.Tick(_now);
-        Assert.True(DatagramHeader.TryRead(Assert.Single(_port.SentDatagrams).Datagram, out var response));
+        Assert.True(DatagramHeader.TryRead(Assert.Single(_udpPort.SentDatagrams).Datagram, out var response));
         Assert.Equal(DatagramKind.Ack, response.Kind);
     }
 
@@ -94,7 +97,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
         Assert.Equal(1, _receiver.SessionCount);
         Assert.Equal(
             [0UL, 1UL, 2UL, 3UL],
-            _port.SentDatagrams.Select(sent =>
+            _udpPort.SentDatagrams.Select(sent =>
                 DatagramHeader.TryRead(sent.Datagram, out var header) ? header.PacketNumber : ulong.MaxValue
             )
         );
@@ -126,7 +129,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
         using var resumeWorker = new ManualResetEventSlim();
         var isReported = false;
         var receiver = new FastReceiver(
-            _port,
+            _udpPort,
             Inbox.Open(new InboxOptions(_directories.Destination)),
             new FakeReceiverReporter(() => isReported = true, BlockWorker),
             new FastReceiverOptions { ShutdownTimeout = TimeSpan.FromMilliseconds(20) }
@@ -136,7 +139,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
             new Peer(7, 7),
             CreateHandshakeDatagram(HandshakeRequest.MinSize, DatagramKind.Handshake, 1)
         );
-        Assert.True(DatagramHeader.TryRead(_port.SentDatagrams[^1].Datagram, out var header));
+        Assert.True(DatagramHeader.TryRead(_udpPort.SentDatagrams[^1].Datagram, out var header));
         receiver.HandleDatagram(
             _now,
             new Peer(7, 7),
@@ -211,7 +214,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
                 new Peer(7, port),
                 CreateHandshakeDatagram(HandshakeRequest.MinSize, DatagramKind.Handshake, 1)
             );
-            Assert.True(DatagramHeader.TryRead(_port.SentDatagrams[^1].Datagram, out var header));
+            Assert.True(DatagramHeader.TryRead(_udpPort.SentDatagrams[^1].Datagram, out var header));
             if (header.Kind == DatagramKind.Reject)
             {
                 break;
@@ -371,10 +374,10 @@ public sealed class FastReceiverRobustnessTests : IDisposable
     {
         public void OnReady() { }
 
-        void IReceiverReporter.OnClassicEvent(
-            ClassicSessionEvent sessionEvent,
+        void IReceiverReporter.OnStopAndWaitSessionEvent(
+            StopAndWaitSessionEvent sessionEvent,
             Peer from,
-            ClassicStartMessage start,
+            StopAndWaitStartMessage start,
             long received
         ) { }
 
@@ -401,7 +404,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
     public void Dispose()
     {
         _receiver.Dispose();
-        _port.Dispose();
+        _udpPort.Dispose();
         _directories.Dispose();
     }
 
@@ -446,7 +449,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
             new Peer(7, port),
             CreateHandshakeDatagram(HandshakeRequest.MinSize, DatagramKind.Handshake, nonce)
         );
-        Assert.True(DatagramHeader.TryRead(_port.SentDatagrams[^1].Datagram, out var header));
+        Assert.True(DatagramHeader.TryRead(_udpPort.SentDatagrams[^1].Datagram, out var header));
         Assert.Equal(DatagramKind.Accept, header.Kind);
         return header.SessionId;
     }

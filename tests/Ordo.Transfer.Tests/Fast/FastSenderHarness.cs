@@ -10,7 +10,7 @@ namespace Ordo.Transfer.Tests.Fast;
 internal sealed class FastSenderHarness : ISenderReporter, IDisposable
 {
     private readonly CancellationTokenSource _cancellation = new();
-    private readonly UdpPort _port = UdpPort.Open(new IPEndPoint(IPAddress.Loopback, 0));
+    private readonly UdpPort _udpPort = UdpPort.Open(new IPEndPoint(IPAddress.Loopback, 0));
     private readonly FastSendLoop _sendLoop;
     private readonly bool _stopAtThreshold;
     private readonly TaskCompletionSource _thresholdReached = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -30,7 +30,7 @@ internal sealed class FastSenderHarness : ISenderReporter, IDisposable
             EncryptionKey = key,
             IdleTimeout = idleTimeout ?? FastSendOptions.DefaultIdleTimeout,
         };
-        _sendLoop = new FastSendLoop(_port, to.ToPeer(), items, options, this);
+        _sendLoop = new FastSendLoop(_udpPort, to.ToPeer(), items, options, this);
     }
 
     /// <summary>After how many acknowledged bytes it counts as under way.</summary>
@@ -57,7 +57,7 @@ internal sealed class FastSenderHarness : ISenderReporter, IDisposable
 
     public void Stop() => _cancellation.Cancel();
 
-    public void WriteClassicStatusLine(string line) { }
+    public void WriteStopAndWaitStatusLine(string line) { }
 
     public void ReportProgress(string name, long ackedBytes, long size)
     {
@@ -74,6 +74,6 @@ internal sealed class FastSenderHarness : ISenderReporter, IDisposable
     public void Dispose()
     {
         _cancellation.Dispose();
-        _port.Dispose();
+        _udpPort.Dispose();
     }
 }

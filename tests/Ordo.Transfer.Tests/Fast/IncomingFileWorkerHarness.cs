@@ -69,10 +69,10 @@ internal sealed class IncomingFileWorkerHarness : IReceiverReporter, IDisposable
 
     public void OnReady() { }
 
-    public void OnClassicEvent(
-        ClassicSessionEvent sessionEvent,
+    public void OnStopAndWaitSessionEvent(
+        StopAndWaitSessionEvent sessionEvent,
         Peer from,
-        ClassicStartMessage start,
+        StopAndWaitStartMessage start,
         long received
     ) { }
 

@@ -26,12 +26,12 @@ public sealed class IncomingFileWorkerTests : IDisposable
             out _,
             out _
         )!;
-        Assert.Equal(100, inbox.DiskSpace.ReservedBytes);
+        Assert.Equal(100, inbox.DiskSpaceTracker.ReservedBytes);
         file.BeginWriting(0);
         file.Write(new byte[60]);
-        Assert.Equal(40, inbox.DiskSpace.ReservedBytes);
+        Assert.Equal(40, inbox.DiskSpaceTracker.ReservedBytes);
         file.Dispose();
-        Assert.Equal(0, inbox.DiskSpace.ReservedBytes);
+        Assert.Equal(0, inbox.DiskSpaceTracker.ReservedBytes);
     }
 
     [Fact]
@@ -44,11 +44,11 @@ public sealed class IncomingFileWorkerTests : IDisposable
             new byte[1_000]
         );
         using var file = IncomingFile.TryCreate(inbox, new PartialFileLocks(), offer, () => false, out _, out _)!;
-        file.LoadPartialFile();
+        file.LoadAndHashPartialFile();
         Assert.Equal(1_000, file.ResumeOffset);
-        Assert.Equal(offer.Size - 1_000, inbox.DiskSpace.ReservedBytes);
+        Assert.Equal(offer.Size - 1_000, inbox.DiskSpaceTracker.ReservedBytes);
         file.BeginWriting(0);
-        Assert.Equal(offer.Size, inbox.DiskSpace.ReservedBytes);
+        Assert.Equal(offer.Size, inbox.DiskSpaceTracker.ReservedBytes);
     }
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class IncomingFileWorkerTests : IDisposable
         session.RecordWriter.Write(new FileOffer(1, "b/c", FileContent.Length, 0));
         session.SendFile(1, FileContent);
         Assert.Equal(FileReplyKind.Stored, session.ReadReply().Kind);
-        Assert.Equal(["b", "docs"], _directory.EntryNames);
+        Assert.Equal(["b", "docs"], _directory.FileAndFolderNames);
     }
 
     [Fact]
@@ -162,7 +162,7 @@ public sealed class IncomingFileWorkerTests : IDisposable
         session.RecordWriter.Write(RecordKind.AbortFile, []);
         session.RecordWriter.Write(RecordKind.EndSession, []);
         Assert.Equal(FileReplyKind.SessionEnded, session.ReadReply().Kind);
-        Assert.Empty(_directory.EntryNames);
+        Assert.Empty(_directory.FileAndFolderNames);
     }
 
     [Fact]
@@ -188,10 +188,10 @@ public sealed class IncomingFileWorkerTests : IDisposable
         Assert.Equal(FileReplyKind.Proceed, second.ReadReply().Kind);
         first.SendFile(0, FileContent);
         first.WaitForExit();
-        Assert.Empty(_directory.EntryNames);
+        Assert.Empty(_directory.FileAndFolderNames);
         second.SendFile(0, FileContent);
         Assert.Equal(FileReplyKind.Stored, second.ReadReply().Kind);
-        Assert.Equal(["a"], _directory.EntryNames);
+        Assert.Equal(["a"], _directory.FileAndFolderNames);
     }
 
     private static FileOffer CreateOfferWithDigest(string path, byte[] content) =>

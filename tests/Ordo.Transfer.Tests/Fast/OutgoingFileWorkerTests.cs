@@ -103,7 +103,7 @@ public sealed class OutgoingFileWorkerTests : IDisposable
             Assert.Equal(RecordKind.Content, ReadRecord().Kind);
         }
 
-        SpinWait.SpinUntil(() => _results.GetSentOffer(0) is not null);
+        SpinWait.SpinUntil(() => _results.GetFullySentFileOffer(0) is not null);
         StartNewSession();
         Assert.True(FileOffer.TryRead(ReadRecord().Body)!.Digest.IsEmpty);
     }
@@ -158,11 +158,11 @@ public sealed class OutgoingFileWorkerTests : IDisposable
         Assert.True(RecordHeader.TryRead(bytes, out var header));
         if (header.Kind == RecordKind.Content)
         {
-            Assert.True(_recordReader.TryReadContent(header.Length, _ => true));
+            Assert.True(_recordReader.TryReadContent(header.BodyLength, _ => true));
             return (header.Kind, []);
         }
 
-        Assert.True(_recordReader.TryReadBody(header.Length, out var body));
+        Assert.True(_recordReader.TryReadBody(header.BodyLength, out var body));
         return (header.Kind, body.ToArray());
     }
 
@@ -177,7 +177,7 @@ public sealed class OutgoingFileWorkerTests : IDisposable
         return record;
     }
 
-    private (StreamRingBuffer Buffer, RecordReader Records, Thread Thread) StartWorker()
+    private (StreamRingBuffer Buffer, RecordReader RecordReader, Thread Thread) StartWorker()
     {
         var buffer = new StreamRingBuffer(2 * RecordHeader.MaxContentSize);
         var thread = new Thread(new OutgoingFileWorker([_item], _results, buffer, () => { }).Run);

@@ -28,14 +28,14 @@ internal sealed class RandomRecordGenerator(SeededRandom random)
 
     private static readonly long[] FileSizes = [0, 1, 50, 50, 300, 1 << 20, (1 << 20) + 7, 5 << 20, long.MaxValue];
 
-    private readonly ByteWriter _stream = new();
-    private readonly ByteWriter _body = new();
+    private readonly ByteWriter _streamWriter = new();
+    private readonly ByteWriter _bodyWriter = new();
 
     /// <summary>A stream.</summary>
     /// <param name="fileCount">How many files it speaks of.</param>
     public byte[] GenerateStream(int fileCount)
     {
-        _stream.Clear();
+        _streamWriter.Clear();
         for (var fileIndex = 0; fileIndex < fileCount; fileIndex++)
         {
             AddFile(random.NextBool(0.95) ? fileIndex : random.Next(fileCount));
@@ -46,14 +46,14 @@ internal sealed class RandomRecordGenerator(SeededRandom random)
             AddRecord(RecordKind.EndSession);
         }
 
-        return _stream.ToArray();
+        return _streamWriter.ToArray();
     }
 
     private void AddFile(int fileIndex)
     {
         var size = FileSizes[random.Next(FileSizes.Length)];
         WriteBody(() =>
-            new FileOffer(fileIndex, FileNames[random.Next(FileNames.Length)], size, random.Next(3)).Write(_body)
+            new FileOffer(fileIndex, FileNames[random.Next(FileNames.Length)], size, random.Next(3)).Write(_bodyWriter)
         );
         AddRecord(RecordKind.OfferFile);
         if (random.NextBool(0.1))
@@ -61,7 +61,7 @@ internal sealed class RandomRecordGenerator(SeededRandom random)
             AddRandomRecord();
         }
 
-        WriteBody(() => new BeginFileRecord(fileIndex, random.NextBool(0.9) ? 0 : random.Next(100)).Write(_body));
+        WriteBody(() => new BeginFileRecord(fileIndex, random.NextBool(0.9) ? 0 : random.Next(100)).Write(_bodyWriter));
         AddRecord(RecordKind.BeginFile);
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var content = new byte[RecordHeader.MaxContentSize];
@@ -69,14 +69,14 @@ internal sealed class RandomRecordGenerator(SeededRandom random)
         for (var remaining = size < 1 << 21 ? size : 300; remaining > 0; remaining -= content.Length)
         {
             var chunk = content.AsMemory(0, (int)Math.Min(remaining, content.Length));
-            WriteBody(() => _body.WriteBytes(chunk.Span));
+            WriteBody(() => _bodyWriter.WriteBytes(chunk.Span));
             AddRecord(RecordKind.Content);
             hash.AppendData(chunk.Span);
         }
 
         var digest = hash.GetHashAndReset();
         digest[0] ^= (byte)(random.NextBool(0.2) ? 1 : 0);
-        WriteBody(() => _body.WriteBytes(digest));
+        WriteBody(() => _bodyWriter.WriteBytes(digest));
         AddRecord(random.NextBool(0.9) ? RecordKind.EndFile : RecordKind.AbortFile);
     }
 
@@ -87,7 +87,7 @@ internal sealed class RandomRecordGenerator(SeededRandom random)
         {
             for (var i = random.Next(40); i > 0; i--)
             {
-                _body.WriteByte((byte)random.NextUInt64());
+                _bodyWriter.WriteByte((byte)random.NextUInt64());
             }
         });
         AddRecord((RecordKind)(1 + random.Next(random.NextBool(0.9) ? 5 : 20)));
@@ -95,16 +95,16 @@ internal sealed class RandomRecordGenerator(SeededRandom random)
 
     private void WriteBody(Action write)
     {
-        _body.Clear();
+        _bodyWriter.Clear();
         write();
     }
 
     private void AddRecord(RecordKind kind)
     {
         Span<byte> header = stackalloc byte[RecordHeader.Size];
-        new RecordHeader(kind, _body.Length).Write(header);
-        _stream.WriteBytes(header);
-        _stream.WriteBytes(_body.WrittenSpan);
-        _body.Clear();
+        new RecordHeader(kind, _bodyWriter.Length).Write(header);
+        _streamWriter.WriteBytes(header);
+        _streamWriter.WriteBytes(_bodyWriter.WrittenSpan);
+        _bodyWriter.Clear();
     }
 }

@@ -13,12 +13,12 @@ internal sealed class SpoofingProxy : IDisposable
 {
     private const long PollMicroseconds = 500;
 
-    private readonly UdpPort _senderSidePort = OpenPort();
-    private readonly UdpPort _receiverSidePort = OpenPort();
-    private readonly Peer _receiver;
+    private readonly UdpPort _senderSideUdpPort = OpenPort();
+    private readonly UdpPort _receiverSideUdpPort = OpenPort();
+    private readonly Peer _receiverPeer;
     private readonly Func<DatagramHeader, byte[], byte[]?> _forgeResponse;
     private readonly Thread _thread;
-    private Peer _sender;
+    private Peer _senderPeer;
     private volatile bool _isStopped;
 
     /// <summary>Begins to meddle.</summary>
@@ -26,12 +26,12 @@ internal sealed class SpoofingProxy : IDisposable
     /// <param name="forgeResponse">What is said when the sender sends a datagram; null says nothing.</param>
     public SpoofingProxy(IPEndPoint receiver, Func<DatagramHeader, byte[], byte[]?> forgeResponse)
     {
-        (_receiver, _forgeResponse) = (receiver.ToPeer(), forgeResponse);
+        (_receiverPeer, _forgeResponse) = (receiver.ToPeer(), forgeResponse);
         _thread = new Thread(Run);
         _thread.Start();
     }
 
-    public IPEndPoint LocalEndPoint => _senderSidePort.LocalEndPoint;
+    public IPEndPoint LocalEndPoint => _senderSideUdpPort.LocalEndPoint;
 
     /// <summary>A datagram of any kind that bears no seal.</summary>
     public static byte[] CreateDatagram(DatagramKind kind, ulong sessionId, params ReadOnlySpan<byte> body)
@@ -47,8 +47,8 @@ internal sealed class SpoofingProxy : IDisposable
     {
         _isStopped = true;
         _thread.Join();
-        _senderSidePort.Dispose();
-        _receiverSidePort.Dispose();
+        _senderSideUdpPort.Dispose();
+        _receiverSideUdpPort.Dispose();
     }
 
     private static UdpPort OpenPort() => UdpPort.Open(new IPEndPoint(IPAddress.Loopback, 0));
@@ -57,30 +57,33 @@ internal sealed class SpoofingProxy : IDisposable
     {
         while (!_isStopped)
         {
-            var (senderDatagramCount, receiverDatagramCount) = (_senderSidePort.Receive(), _receiverSidePort.Receive());
+            var (senderDatagramCount, receiverDatagramCount) = (
+                _senderSideUdpPort.Receive(),
+                _receiverSideUdpPort.Receive()
+            );
             for (var i = 0; i < senderDatagramCount; i++)
             {
-                var datagram = _senderSidePort.GetReceivedDatagram(i, out _sender).ToArray();
+                var datagram = _senderSideUdpPort.GetReceivedDatagram(i, out _senderPeer).ToArray();
                 if (DatagramHeader.TryRead(datagram, out var header) && _forgeResponse(header, datagram) is { } forged)
                 {
-                    forged.CopyTo(_senderSidePort.GetSendBuffer(forged.Length, _sender));
+                    forged.CopyTo(_senderSideUdpPort.GetSendBuffer(forged.Length, _senderPeer));
                 }
 
-                datagram.CopyTo(_receiverSidePort.GetSendBuffer(datagram.Length, _receiver));
+                datagram.CopyTo(_receiverSideUdpPort.GetSendBuffer(datagram.Length, _receiverPeer));
             }
 
-            _senderSidePort.Flush();
-            _receiverSidePort.Flush();
+            _senderSideUdpPort.Flush();
+            _receiverSideUdpPort.Flush();
             for (var i = 0; i < receiverDatagramCount; i++)
             {
-                var datagram = _receiverSidePort.GetReceivedDatagram(i, out _);
-                datagram.CopyTo(_senderSidePort.GetSendBuffer(datagram.Length, _sender));
+                var datagram = _receiverSideUdpPort.GetReceivedDatagram(i, out _);
+                datagram.CopyTo(_senderSideUdpPort.GetSendBuffer(datagram.Length, _senderPeer));
             }
 
-            _senderSidePort.Flush();
+            _senderSideUdpPort.Flush();
             if (senderDatagramCount + receiverDatagramCount == 0)
             {
-                _senderSidePort.WaitForDatagrams(PollMicroseconds);
+                _senderSideUdpPort.WaitForDatagrams(PollMicroseconds);
             }
         }
     }

@@ -121,7 +121,12 @@ internal sealed class StreamSimulation
                 if (
                     Receiver.HandlePacket(
                         packet.PacketNumber,
-                        new DataFrame(packet.LeastUnacked, AckedReplyCount: 0, packet.AckImmediately, packet.Offset),
+                        new DataFrame(
+                            packet.LeastUnackedPacketNumber,
+                            AckedReplyCount: 0,
+                            packet.AckImmediately,
+                            packet.Offset
+                        ),
                         packet.Size,
                         arrivalTime,
                         out var duplicateBytes

@@ -18,13 +18,13 @@ public sealed class ReceiverReporterTests
     private readonly List<string> _errors = [];
 
     [Fact]
-    public void Classic_transfer_prints_the_specified_lines_in_one_write_per_event()
+    public void Stop_and_wait_transfer_prints_the_specified_lines_in_one_write_per_event()
     {
         var reporter = new TextReceiverReporter(_output.Add, _errors.Add);
-        var start = new ClassicStartMessage(0, "a", 5, SupportsFastMode: false);
+        var start = new StopAndWaitStartMessage(0, "a", 5, SupportsFastMode: false);
         reporter.OnReady();
-        reporter.OnClassicEvent(ClassicSessionEvent.Started, Client, start, 0);
-        reporter.OnClassicEvent(ClassicSessionEvent.Progress, Client, start, 5);
+        reporter.OnStopAndWaitSessionEvent(StopAndWaitSessionEvent.Started, Client, start, 0);
+        reporter.OnStopAndWaitSessionEvent(StopAndWaitSessionEvent.Progress, Client, start, 5);
         reporter.OnFileStored(Client, "a", "a", 5, isFastMode: false);
         reporter.OnFileStored(Client, "a", "a.1", 5, isFastMode: false);
         string[] expected =
@@ -67,10 +67,10 @@ public sealed class ReceiverReporterTests
             reporter.OnFileFailed(kind, Client, "a", 5, "so it is");
         }
 
-        reporter.OnClassicEvent(
-            ClassicSessionEvent.TimedOut,
+        reporter.OnStopAndWaitSessionEvent(
+            StopAndWaitSessionEvent.TimedOut,
             Client,
-            new ClassicStartMessage(0, "b", 5, SupportsFastMode: false),
+            new StopAndWaitStartMessage(0, "b", 5, SupportsFastMode: false),
             3
         );
         Assert.Equal(

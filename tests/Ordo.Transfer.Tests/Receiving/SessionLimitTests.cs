@@ -19,7 +19,7 @@ public sealed class SessionLimitTests : IDisposable
     public void Dispose() => _directories.Dispose();
 
     [Fact]
-    public async Task Fast_session_counts_toward_the_classic_session_limit()
+    public async Task Fast_session_counts_toward_the_stop_and_wait_session_limit()
     {
         using var receiver = new FastReceiverFixture(
             _directories.Destination,
@@ -37,15 +37,17 @@ public sealed class SessionLimitTests : IDisposable
         );
         var sendTask = sender.RunAsync();
         await sender.ProgressThresholdReached;
-        using var classicClient = new UdpClient();
-        classicClient.Connect(receiver.LocalEndPoint);
-        await SendAsync(classicClient, "s | 0 | b | 5");
-        await SendAsync(classicClient, "s | 0 | b | 05");
+        using var stopAndWaitClient = new UdpClient();
+        stopAndWaitClient.Connect(receiver.LocalEndPoint);
+        await SendAsync(stopAndWaitClient, "s | 0 | b | 5");
+        await SendAsync(stopAndWaitClient, "s | 0 | b | 05");
 
         // The first is not answered; the second is of a sender who hears more where he goes on.
         Assert.Equal(
             "a | 1 | 01024",
-            Encoding.ASCII.GetString((await classicClient.ReceiveAsync(TestContext.Current.CancellationToken)).Buffer)
+            Encoding.ASCII.GetString(
+                (await stopAndWaitClient.ReceiveAsync(TestContext.Current.CancellationToken)).Buffer
+            )
         );
         sender.Stop();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sendTask);

@@ -31,7 +31,7 @@ public sealed class FileSenderTests : IDisposable
             "'missing'",
             GetFailureMessage(
                 receiver.LocalEndPoint,
-                isClassic: false,
+                isStopAndWait: false,
                 MissingFileItem,
                 CreateItem("a"),
                 CreateItem("b")
@@ -45,14 +45,14 @@ public sealed class FileSenderTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Classic_receiver_gets_all_readable_files(bool isClassic)
+    public void Stop_and_wait_receiver_gets_all_readable_files(bool isStopAndWait)
     {
-        using var receiver = new ClassicReceiverFixture(new InboxOptions(_directories.Destination));
+        using var receiver = new StopAndWaitReceiverFixture(new InboxOptions(_directories.Destination));
         Assert.Equal(
             "there is no file 'missing'.",
             GetFailureMessage(
                 receiver.LocalEndPoint,
-                isClassic,
+                isStopAndWait,
                 MissingFileItem,
                 CreateItem("a"),
                 MissingFileItem with
@@ -69,17 +69,17 @@ public sealed class FileSenderTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Canceled_sender_reports_how_many_files_were_stored(bool isClassic)
+    public void Canceled_sender_reports_how_many_files_were_stored(bool isStopAndWait)
     {
         using var receiver = new FastReceiverFixture(_directories.Destination);
         using var stop = new CancellationTokenSource();
-        using var output = new CancelOnLineWriter(isClassic ? "File transmitted successfuly" : "", stop);
+        using var output = new CancelOnLineWriter(isStopAndWait ? "File transmitted successfuly" : "", stop);
         var large = new SendItem(_directories.CreateRandomFile("large", 5_000_000), "large");
         var failure = Assert.Throws<CommandException>(() =>
-            RunSender(receiver.LocalEndPoint, isClassic, output, stop.Token, CreateItem("a"), large)
+            RunSender(receiver.LocalEndPoint, isStopAndWait, output, stop.Token, CreateItem("a"), large)
         );
         Assert.Equal(
-            $"stopped; {(isClassic ? 1 : 0)} of 2 files are stored, send the same again to go on.",
+            $"stopped; {(isStopAndWait ? 1 : 0)} of 2 files are stored, send the same again to go on.",
             failure.Message
         );
         Assert.Equal(CommandException.FailureExitCode, failure.ExitCode);
@@ -91,20 +91,20 @@ public sealed class FileSenderTests : IDisposable
         using var receiver = new FastReceiverFixture(_directories.Destination);
         Assert.Equal(
             "there is no file 'missing'.",
-            GetFailureMessage(receiver.LocalEndPoint, isClassic: false, MissingFileItem)
+            GetFailureMessage(receiver.LocalEndPoint, isStopAndWait: false, MissingFileItem)
         );
         Assert.Empty(GetOutputLines());
     }
 
     [Fact]
-    public void Rejects_duplicate_classic_names_before_sending()
+    public void Rejects_duplicate_stop_and_wait_names_before_sending()
     {
-        using var receiver = new ClassicReceiverFixture(new InboxOptions(_directories.Destination));
+        using var receiver = new StopAndWaitReceiverFixture(new InboxOptions(_directories.Destination));
         Assert.Contains(
             "2 of the files are called 'same'",
             GetFailureMessage(
                 receiver.LocalEndPoint,
-                isClassic: true,
+                isStopAndWait: true,
                 CreateItem("other"),
                 CreateItem("x/same"),
                 CreateItem("y/same")
@@ -119,37 +119,42 @@ public sealed class FileSenderTests : IDisposable
     {
         Assert.Contains(
             $"'{CreateItem("a").LocalPath}' is not sent",
-            GetFailureMessage(new IPEndPoint(IPAddress.Loopback, 9), isClassic: true, CreateItem("a"), CreateItem("b")),
+            GetFailureMessage(
+                new IPEndPoint(IPAddress.Loopback, 9),
+                isStopAndWait: true,
+                CreateItem("a"),
+                CreateItem("b")
+            ),
             StringComparison.Ordinal
         );
     }
 
     [Fact]
-    public void Continues_after_a_classic_receiver_rejects_a_file()
+    public void Continues_after_a_stop_and_wait_receiver_rejects_a_file()
     {
-        using var receiver = new ClassicReceiverFixture(
+        using var receiver = new StopAndWaitReceiverFixture(
             new InboxOptions(_directories.Destination) { MaxFileSize = 1_000 }
         );
         var large = new SendItem(_directories.CreateRandomFile("large", 1_001), "large");
         Assert.Contains(
             "'" + large.LocalPath + "' is not sent",
-            GetFailureMessage(receiver.LocalEndPoint, isClassic: true, CreateItem("a"), large, CreateItem("b")),
+            GetFailureMessage(receiver.LocalEndPoint, isStopAndWait: true, CreateItem("a"), large, CreateItem("b")),
             StringComparison.Ordinal
         );
         _directories.AssertSameContent("b", "b");
     }
 
     [Fact]
-    public void Overlong_classic_name_works_in_fast_mode_and_fails_in_classic_mode()
+    public void Overlong_name_works_in_fast_mode_and_fails_in_stop_and_wait_mode()
     {
         var component = new string('n', 200);
         var item = CreateItem("a") with { RemoteName = $"{component}/{component}/{component}" };
         using var receiver = new FastReceiverFixture(_directories.Destination);
-        RunSender(receiver.LocalEndPoint, isClassic: false, item);
+        RunSender(receiver.LocalEndPoint, isStopAndWait: false, item);
         _directories.AssertSameContent("a", item.RemoteName);
         Assert.Contains(
             "too long a name for the classic protocol",
-            GetFailureMessage(receiver.LocalEndPoint, isClassic: true, item),
+            GetFailureMessage(receiver.LocalEndPoint, isStopAndWait: true, item),
             StringComparison.Ordinal
         );
     }
@@ -168,22 +173,22 @@ public sealed class FileSenderTests : IDisposable
     private string[] GetOutputLines() =>
         _output.ToString().Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries);
 
-    private string GetFailureMessage(IPEndPoint to, bool isClassic, params SendItem[] items) =>
-        Assert.ThrowsAny<CommandException>(() => RunSender(to, isClassic, items)).Message;
+    private string GetFailureMessage(IPEndPoint to, bool isStopAndWait, params SendItem[] items) =>
+        Assert.ThrowsAny<CommandException>(() => RunSender(to, isStopAndWait, items)).Message;
 
-    private void RunSender(IPEndPoint to, bool isClassic, params SendItem[] items) =>
-        RunSender(to, isClassic, _output, TestContext.Current.CancellationToken, items);
+    private void RunSender(IPEndPoint to, bool isStopAndWait, params SendItem[] items) =>
+        RunSender(to, isStopAndWait, _output, TestContext.Current.CancellationToken, items);
 
     private static void RunSender(
         IPEndPoint to,
-        bool isClassic,
+        bool isStopAndWait,
         TextWriter output,
         CancellationToken stop,
         params SendItem[] items
     )
     {
         using var port = UdpPort.Open(new IPEndPoint(IPAddress.Loopback, 0));
-        using var console = new SenderConsole(showClassicOutput: output is CancelOnLineWriter, output);
+        using var console = new SenderConsole(showStopAndWaitOutput: output is CancelOnLineWriter, output);
         var sender = new FileSender(
             port,
             to.ToPeer(),
@@ -191,7 +196,7 @@ public sealed class FileSenderTests : IDisposable
             console,
             json: false
         );
-        sender.Run(items, isClassic, new FastSendOptions(to.ToString()), stop);
+        sender.Run(items, isStopAndWait, new FastSendOptions(to.ToString()), stop);
     }
 
     /// <summary>Stops the sender that prints a line.</summary>

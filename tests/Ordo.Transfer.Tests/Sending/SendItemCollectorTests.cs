@@ -89,12 +89,12 @@ public sealed class SendItemCollectorTests : IDisposable
     }
 
     [Fact]
-    public void Classic_name_is_the_last_component_for_folder_items_and_long_paths()
+    public void Stop_and_wait_name_is_the_last_component_for_folder_items_and_long_paths()
     {
         var component = new string('n', 200);
-        Assert.Equal("a/b", new SendItem("x", "a/b").ClassicName);
-        Assert.Equal("b", new SendItem("x", "a/b", IsFromFolder: true).ClassicName);
-        Assert.Equal(component, new SendItem("x", $"{component}/{component}/{component}").ClassicName);
+        Assert.Equal("a/b", new SendItem("x", "a/b").StopAndWaitRemoteName);
+        Assert.Equal("b", new SendItem("x", "a/b", IsFromFolder: true).StopAndWaitRemoteName);
+        Assert.Equal(component, new SendItem("x", $"{component}/{component}/{component}").StopAndWaitRemoteName);
     }
 
     private static string GetFailureMessage(string[] arguments, bool all) =>

@@ -13,7 +13,7 @@ public sealed class SendReportTests : IDisposable
     private readonly SenderConsole _console;
     private readonly SendResults _results = new(Items);
 
-    public SendReportTests() => _console = new SenderConsole(showClassicOutput: false, _output);
+    public SendReportTests() => _console = new SenderConsole(showStopAndWaitOutput: false, _output);
 
     public void Dispose()
     {
@@ -62,7 +62,7 @@ public sealed class SendReportTests : IDisposable
     private SendReport ReportResults(bool json)
     {
         var report = new SendReport(_console, json);
-        report.ReportFastResults(Items, _results, MonotonicClock.Now);
+        report.ReportFastModeResults(Items, _results, MonotonicClock.Now);
         return report;
     }
 

@@ -46,7 +46,7 @@ public sealed class BackgroundFileWriterTests : IDisposable
             writer.DiscardFile(3);
         }
 
-        Assert.Empty(_directory.EntryNames);
+        Assert.Empty(_directory.FileAndFolderNames);
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed class BackgroundFileWriterTests : IDisposable
         writer.RemoveStalePartialFiles();
         writer.FinishFile(1, "a");
         Assert.Equal(new FileWriteResult(1, "a", null), await WaitForResultAsync(writer));
-        Assert.Equal([".young.1.ordo-part", "a", "old"], _directory.EntryNames.Order(StringComparer.Ordinal));
+        Assert.Equal([".young.1.ordo-part", "a", "old"], _directory.FileAndFolderNames.Order(StringComparer.Ordinal));
     }
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class BackgroundFileWriterTests : IDisposable
         }
 
         inbox.RemoveStalePartialFiles(DateTime.UtcNow + InboxOptions.StalePartialFileAge);
-        Assert.Empty(_directory.EntryNames);
+        Assert.Empty(_directory.FileAndFolderNames);
     }
 
     [Fact]
@@ -153,7 +153,7 @@ public sealed class BackgroundFileWriterTests : IDisposable
             var result = await WaitForResultAsync(writer);
             Assert.Null(result.Name);
             Assert.Contains("space", result.Error, StringComparison.OrdinalIgnoreCase);
-            Assert.Empty(_directory.EntryNames);
+            Assert.Empty(_directory.FileAndFolderNames);
             Assert.True(writer.TryBeginFile(2, "b"));
             writer.TryWrite(2, new byte[1 << 10]);
             writer.FinishFile(2, "b");

@@ -29,9 +29,9 @@ public sealed class InboxTests : IDisposable
         var inbox = OpenInbox();
         using var partial = inbox.CreatePartialFile("a.txt", "0123");
         partial.Write(0, "abc"u8);
-        Assert.Equal([".a.txt.0123.ordo-part"], _directory.EntryNames);
+        Assert.Equal([".a.txt.0123.ordo-part"], _directory.FileAndFolderNames);
         Assert.Equal("a.txt", inbox.PublishFile(partial, "a.txt"));
-        Assert.Equal(["a.txt"], _directory.EntryNames);
+        Assert.Equal(["a.txt"], _directory.FileAndFolderNames);
         Assert.Equal("abc", File.ReadAllText(_directory["a.txt"]));
     }
 
@@ -70,7 +70,7 @@ public sealed class InboxTests : IDisposable
         Assert.Equal("a", CreateAndPublishFile(overwritingInbox, "a"));
         Assert.Throws<IOException>(() => CreateAndPublishFile(overwritingInbox, "folder", "b"));
         Assert.Equal("secret", File.ReadAllText(outside["secret"]));
-        Assert.Equal(["secret"], outside.EntryNames);
+        Assert.Equal(["secret"], outside.FileAndFolderNames);
     }
 
     [Fact]
@@ -89,7 +89,7 @@ public sealed class InboxTests : IDisposable
             names.Add(CreateAndPublishFile(inbox, "a"))
         );
         Assert.Equal(40, names.Distinct(StringComparer.Ordinal).Count());
-        Assert.Equal(names.Order(StringComparer.Ordinal), _directory.EntryNames);
+        Assert.Equal(names.Order(StringComparer.Ordinal), _directory.FileAndFolderNames);
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class InboxTests : IDisposable
         }
 
         OpenInbox();
-        Assert.Equal([".hidden", ".new.02.ordo-part"], _directory.EntryNames);
+        Assert.Equal([".hidden", ".new.02.ordo-part"], _directory.FileAndFolderNames);
     }
 
     [Fact]
@@ -238,7 +238,7 @@ public sealed class InboxTests : IDisposable
         var inbox = OpenInbox();
         Assert.True(inbox.TryReserveDiskSpace(1, out _));
         Assert.False(inbox.TryReserveDiskSpace(long.MaxValue, out _));
-        Assert.True(inbox.DiskSpace.TryReserve(long.MaxValue, existingBytes: long.MaxValue - 1, out _, out _));
+        Assert.True(inbox.DiskSpaceTracker.TryReserve(long.MaxValue, existingBytes: long.MaxValue - 1, out _, out _));
     }
 
     [Fact]
@@ -246,7 +246,7 @@ public sealed class InboxTests : IDisposable
     {
         var inbox = Inbox.Open(new InboxOptions(_directory["gone"]));
         Directory.Delete(_directory["gone"]);
-        Assert.False(inbox.DiskSpace.TryReserve(1, existingBytes: 0, out var error, out var senderMessage));
+        Assert.False(inbox.DiskSpaceTracker.TryReserve(1, existingBytes: 0, out var error, out var senderMessage));
         Assert.NotEmpty(error);
         Assert.Equal("its directory is not there", senderMessage);
     }

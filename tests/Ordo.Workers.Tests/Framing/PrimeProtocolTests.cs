@@ -39,7 +39,7 @@ public sealed class PrimeProtocolTests
         var framing = new BinaryFraming();
         foreach (var value in (byte[])[0, 0xEC, 0x66, 0xED, 255, 255, 255, 251, 7])
         {
-            framing.Receive([value], Instant.DistantPast);
+            framing.AppendBytes([value], Instant.DistantPast);
         }
 
         Assert.Equal(Instant.DistantFuture, framing.Deadline);

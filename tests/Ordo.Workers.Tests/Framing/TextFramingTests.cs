@@ -97,11 +97,11 @@ public sealed partial class TextFramingTests
     public void Oversized_token_is_one_invalid_request_and_is_not_buffered()
     {
         var chunk = Encoding.ASCII.GetBytes(new string('7', 100_000));
-        _framing.Receive(chunk, StartTime);
+        _framing.AppendBytes(chunk, StartTime);
         var before = GC.GetAllocatedBytesForCurrentThread();
         for (var iteration = 0; iteration < 100; iteration++)
         {
-            _framing.Receive(chunk, StartTime);
+            _framing.AppendBytes(chunk, StartTime);
         }
 
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, chunk.Length - 1); // The runtime may allocate a little of its own.
@@ -117,7 +117,7 @@ public sealed partial class TextFramingTests
                 var framing = new TextFraming();
                 foreach (var chunk in Encoding.Latin1.GetBytes(text).Chunk(length))
                 {
-                    framing.Receive(chunk, StartTime);
+                    framing.AppendBytes(chunk, StartTime);
                     framing.Tick(StartTime);
                 }
 
@@ -141,7 +141,7 @@ public sealed partial class TextFramingTests
                 var expected = new List<long?>();
                 foreach (var chunk in Encoding.Latin1.GetBytes(text).Chunk(length))
                 {
-                    framing.Receive(chunk, now);
+                    framing.AppendBytes(chunk, now);
                     now += TextFraming.IdleTimeout;
                     framing.Tick(now);
                     expected.AddRange(
@@ -180,5 +180,5 @@ public sealed partial class TextFramingTests
 
     private List<long?> DequeueAllNumbers() => [.. DequeueNumbers(_framing)];
 
-    private void FeedText(string text, Instant now) => _framing.Receive(Encoding.ASCII.GetBytes(text), now);
+    private void FeedText(string text, Instant now) => _framing.AppendBytes(Encoding.ASCII.GetBytes(text), now);
 }

@@ -105,7 +105,7 @@ public sealed class GrpcCommandTests
     [InlineData("grpc-client")]
     [InlineData("grpc-client", "7720")]
     public async Task Invalid_arguments_print_one_line_and_exit_with_code_2(params string[] arguments) =>
-        Assert.Equal(2, (await RunExpectingErrorAsync(arguments)).Code);
+        Assert.Equal(2, (await RunExpectingErrorAsync(arguments)).ExitCode);
 
     private static async Task<byte[]> CallRawAsync(GrpcChannel channel, string service, string name, byte[] request)
     {
@@ -117,7 +117,7 @@ public sealed class GrpcCommandTests
         return await call;
     }
 
-    private static async Task<(int Code, string Line)> RunExpectingErrorAsync(params string[] arguments)
+    private static async Task<(int ExitCode, string ErrorLine)> RunExpectingErrorAsync(params string[] arguments)
     {
         var (code, output, errors) = await WorkCommandRunner.RunAsync(arguments);
         Assert.Empty(output);

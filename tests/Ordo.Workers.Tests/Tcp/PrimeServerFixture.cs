@@ -16,7 +16,7 @@ internal sealed class PrimeServerFixture : IAsyncDisposable
     /// </summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(20);
 
-    private readonly CancellationTokenSource _stop = new();
+    private readonly CancellationTokenSource _stopSource = new();
     private readonly PrimeServer _server;
     private readonly Task _runTask;
 
@@ -30,9 +30,9 @@ internal sealed class PrimeServerFixture : IAsyncDisposable
             },
             OutputLines.Enqueue
         );
-        Address = _server.Address;
+        Address = _server.LocalEndPoint;
         _runTask = Task.Factory.StartNew(
-            () => _server.Run(_stop.Token),
+            () => _server.Run(_stopSource.Token),
             CancellationToken.None,
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default
@@ -60,7 +60,7 @@ internal sealed class PrimeServerFixture : IAsyncDisposable
     /// <summary>Stops it; returns when its workers have ended.</summary>
     public async Task StopAsync()
     {
-        await _stop.CancelAsync();
+        await _stopSource.CancelAsync();
         await _runTask.WaitAsync(StopTimeout);
     }
 
@@ -69,7 +69,7 @@ internal sealed class PrimeServerFixture : IAsyncDisposable
     {
         await StopAsync();
         _server.Dispose();
-        _stop.Dispose();
+        _stopSource.Dispose();
     }
 }
 

@@ -47,7 +47,7 @@ public sealed class IncompatiblePeerTests
             .WaitAsync(Eventually.DefaultTimeout, TestContext.Current.CancellationToken);
         hosts.StartHost(
             new BrokerHost(
-                new BrokerPorts("127.0.0.1", ports[0], ports[1], ports[2], ports[3]),
+                new BrokerEndpoints("127.0.0.1", ports[0], ports[1], ports[2], ports[3]),
                 echoAll: false,
                 static _ => { },
                 TimeProvider.System
@@ -67,7 +67,7 @@ public sealed class IncompatiblePeerTests
             using var incompatibleSocket = new ZmqSocket(context, ZmqSocketType.Pair);
             using var monitor = new ZmqSocketMonitor(context, incompatibleSocket);
             incompatibleSocket.Bind(endpoint);
-            Assert.False(ZmqSocketMonitor.IsConnectedEvent(monitor.Socket.Receive()));
+            Assert.False(ZmqSocketMonitor.IsConnectedEvent(monitor.EventSocket.Receive()));
         }
     }
 

@@ -28,7 +28,7 @@ internal sealed class EtcdCluster : IAsyncDisposable
         wait
         """;
 
-    private readonly List<Process> _supervisors = [];
+    private readonly List<Process> _supervisorProcesses = [];
     private readonly List<int> _processIds = [];
 
     private EtcdCluster(int memberCount) =>
@@ -78,7 +78,7 @@ internal sealed class EtcdCluster : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        foreach (var supervisor in _supervisors)
+        foreach (var supervisor in _supervisorProcesses)
         {
             supervisor.StandardInput.Close();
             await supervisor.WaitForExitAsync();
@@ -127,7 +127,7 @@ internal sealed class EtcdCluster : IAsyncDisposable
                     RedirectStandardOutput = true,
                 }
             )!;
-            _supervisors.Add(supervisor);
+            _supervisorProcesses.Add(supervisor);
             _processIds.Add(
                 int.Parse(
                     await supervisor.StandardOutput.ReadLineAsync() ?? "",

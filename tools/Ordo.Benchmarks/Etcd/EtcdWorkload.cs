@@ -11,7 +11,7 @@ namespace Ordo.Benchmarks.Etcd;
 /// <summary>An etcd cluster under load: each request puts one key, over one connection for each member.</summary>
 internal sealed class EtcdWorkload : IBenchmarkWorkload, IDisposable
 {
-    private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan LeaderWaitTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(10);
     private static readonly ByteString PutValue = ByteString.CopyFromUtf8("1");
 
@@ -41,10 +41,10 @@ internal sealed class EtcdWorkload : IBenchmarkWorkload, IDisposable
     public bool HasWatcher { get; init; }
 
     /// <inheritdoc/>
-    public async Task<int> FindLeaderAsync(CancellationToken stop)
+    public async Task<int> FindLeaderIndexAsync(CancellationToken stop)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        timeout.CancelAfter(LeaderTimeout);
+        timeout.CancelAfter(LeaderWaitTimeout);
         while (true)
         {
             try
@@ -76,7 +76,7 @@ internal sealed class EtcdWorkload : IBenchmarkWorkload, IDisposable
             catch (Exception failure)
                 when (failure is RpcException or OperationCanceledException && !stop.IsCancellationRequested)
             {
-                throw new CommandException($"etcd has no leader after {LeaderTimeout.TotalSeconds:0} s.");
+                throw new CommandException($"etcd has no leader after {LeaderWaitTimeout.TotalSeconds:0} s.");
             }
 
             await Task.Delay(50, stop);
@@ -121,7 +121,7 @@ internal sealed class EtcdWorkload : IBenchmarkWorkload, IDisposable
     }
 
     /// <inheritdoc/>
-    public async ValueTask<long> SendRequestAsync(int member)
+    public async ValueTask<long> RequestIdsAsync(int member)
     {
         var number = Interlocked.Increment(ref _lastKeyNumber);
         var key = ByteString.CopyFromUtf8(string.Create(CultureInfo.InvariantCulture, $"bench-{_runCount}/{number}"));
@@ -139,7 +139,7 @@ internal sealed class EtcdWorkload : IBenchmarkWorkload, IDisposable
 
     /// <inheritdoc/>
     public MemberResourceUsage GetResourceUsage() =>
-        new(Flushes: null, MemberResourceUsage.GetCpuTime(_cluster.ProcessIds), AllocatedBytes: null);
+        new(DiskFlushCount: null, MemberResourceUsage.GetCpuTime(_cluster.ProcessIds), AllocatedBytes: null);
 
     /// <inheritdoc/>
     public void Dispose() => Array.ForEach(_channels, channel => channel.Dispose());

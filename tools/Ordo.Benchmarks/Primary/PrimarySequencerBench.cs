@@ -12,13 +12,13 @@ internal static class PrimarySequencerBench
 
     public static CliCommand CreateCommand()
     {
-        var callers = CliOptions.NumberOption(
+        var callers = CliOptions.IntegerOption(
             "--callers",
             "Concurrent clients for the throughput. Default 64.",
             1,
             1000
         );
-        var rounds = CliOptions.NumberOption("--rounds", "Rounds of each measurement. Default 5.", 1, 100);
+        var rounds = CliOptions.IntegerOption("--rounds", "Rounds of each measurement. Default 5.", 1, 100);
         var seconds = CliOptions.SecondsOption("--seconds", "The duration of each measurement. Default 3.", 0.1, 600);
         var data = BenchCommand.CreateDataDirectoryOption();
         var command = new CliCommand(
@@ -50,9 +50,9 @@ internal static class PrimarySequencerBench
 
     private static async Task RunAsync(string directory, RunSettings settings, CancellationToken stop)
     {
-        await using var primary = new SequencerCluster(Path.Combine(directory, Protocols[0]), Protocols[0]);
+        await using var primary = new PrimarySequencerCluster(Path.Combine(directory, Protocols[0]), Protocols[0]);
         await primary.StartAsync(stop);
-        await using var multicast = new SequencerCluster(Path.Combine(directory, Protocols[1]), Protocols[1]);
+        await using var multicast = new PrimarySequencerCluster(Path.Combine(directory, Protocols[1]), Protocols[1]);
         await multicast.StartAsync(stop);
         await CompareProtocolsAsync([primary, multicast], settings, stop);
 
@@ -68,7 +68,7 @@ internal static class PrimarySequencerBench
 
     /// <summary>The protocols alternate, so that noise on the machine affects both alike.</summary>
     private static async Task CompareProtocolsAsync(
-        SequencerCluster[] clusters,
+        PrimarySequencerCluster[] clusters,
         RunSettings settings,
         CancellationToken stop
     )
@@ -109,7 +109,7 @@ internal static class PrimarySequencerBench
 
     /// <summary>Returns the median in milliseconds, for one client that calls the servers in rotation.</summary>
     private static async Task<double> MeasureLatencyAsync(
-        SequencerCluster cluster,
+        PrimarySequencerCluster cluster,
         RunSettings settings,
         CancellationToken stop
     )
@@ -119,7 +119,7 @@ internal static class PrimarySequencerBench
         while (clock.Elapsed < settings.Duration)
         {
             var startedAt = clock.Elapsed;
-            await cluster.RequestAndCheckIdAsync((latencies.Count % SequencerCluster.ServerCount) + 1, stop);
+            await cluster.RequestAndCheckIdAsync((latencies.Count % PrimarySequencerCluster.ServerCount) + 1, stop);
             latencies.Add((clock.Elapsed - startedAt).TotalMilliseconds);
         }
 
@@ -127,7 +127,7 @@ internal static class PrimarySequencerBench
     }
 
     private static async Task<double> MeasureThroughputAsync(
-        SequencerCluster cluster,
+        PrimarySequencerCluster cluster,
         RunSettings settings,
         CancellationToken stop
     )
@@ -141,19 +141,19 @@ internal static class PrimarySequencerBench
         {
             while (clock.Elapsed < settings.Duration)
             {
-                await cluster.RequestAndCheckIdAsync((client % SequencerCluster.ServerCount) + 1, stop);
+                await cluster.RequestAndCheckIdAsync((client % PrimarySequencerCluster.ServerCount) + 1, stop);
             }
         }
     }
 
     /// <summary>Returns the seconds from the kill until one surviving server has issued an ID.</summary>
     /// <remarks>The other survivor has no client, so it notices the failure only by its timeout.</remarks>
-    private static async Task<double> MeasureFailoverAsync(SequencerCluster cluster, CancellationToken stop)
+    private static async Task<double> MeasureFailoverAsync(PrimarySequencerCluster cluster, CancellationToken stop)
     {
         var primary = cluster.PrimaryServerId;
         var clock = Stopwatch.StartNew();
         await cluster.KillServerAsync(primary);
-        await cluster.RequestAndCheckIdAsync((primary % SequencerCluster.ServerCount) + 1, stop);
+        await cluster.RequestAndCheckIdAsync((primary % PrimarySequencerCluster.ServerCount) + 1, stop);
         var seconds = clock.Elapsed.TotalSeconds;
         await cluster.StartServerAsync(primary, stop);
         return seconds;

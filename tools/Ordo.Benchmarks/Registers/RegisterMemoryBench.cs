@@ -11,8 +11,8 @@ namespace Ordo.Benchmarks.Registers;
 /// </summary>
 internal static class RegisterMemoryBench
 {
-    private const int NumberCount = 1_000_000;
-    private const long NowMs = 1_800_000_000_000;
+    private const int NumbersToIssue = 1_000_000;
+    private const long FixedUnixTimeMs = 1_800_000_000_000;
 
     public static void Run()
     {
@@ -46,7 +46,7 @@ internal static class RegisterMemoryBench
         Apply(new RaiseFeatureLevelCommand(FeatureLevel.MaxSupported));
         Apply(new CreateRegisterCommand("printed", "INV-{yyyy}-{id:00000}", new PeriodRule(PeriodKind.Year)));
         var startedAt = Stopwatch.GetTimestamp();
-        for (var id = 0; id < NumberCount; id++)
+        for (var id = 0; id < NumbersToIssue; id++)
         {
             var key = usesIdempotencyKeys ? Guid.NewGuid().ToString() : null;
             Apply(
@@ -60,7 +60,7 @@ internal static class RegisterMemoryBench
             );
         }
 
-        var microseconds = Stopwatch.GetElapsedTime(startedAt).TotalMicroseconds / NumberCount;
+        var microseconds = Stopwatch.GetElapsedTime(startedAt).TotalMicroseconds / NumbersToIssue;
         var megabytes = (GC.GetTotalMemory(forceFullCollection: true) - before) / 1e6;
         GC.KeepAlive(state);
         return (megabytes, microseconds);
@@ -71,10 +71,10 @@ internal static class RegisterMemoryBench
             CommandCodec.Encode(
                 writer,
                 new Origin(new MemberId(1), 1, ++number),
-                NowMs,
-                session: null,
+                FixedUnixTimeMs,
+                sessionRequestId: null,
                 command,
-                wallClockMs: NowMs
+                wallClockMs: FixedUnixTimeMs
             );
             if (state.Apply(writer.WrittenSpan).Result.Status != CommandStatus.Ok)
             {

@@ -24,7 +24,7 @@ internal sealed class RegisterNumberWorkload(OrdoWorkload idWorkload, IReadOnlyL
 
     public int MemberCount => members.Count;
 
-    public Task<int> FindLeaderAsync(CancellationToken stop) => idWorkload.FindLeaderAsync(stop);
+    public Task<int> FindLeaderIndexAsync(CancellationToken stop) => idWorkload.FindLeaderIndexAsync(stop);
 
     /// <summary>Every run begins with an empty register: all that it was given is called archived.</summary>
     public void BeginRun()
@@ -47,7 +47,7 @@ internal sealed class RegisterNumberWorkload(OrdoWorkload idWorkload, IReadOnlyL
             .GetResult();
     }
 
-    public async ValueTask<long> SendRequestAsync(int member) =>
+    public async ValueTask<long> RequestIdsAsync(int member) =>
         (await _sequences[member].NextAsync(DocumentDate)).First;
 
     public MemberResourceUsage GetResourceUsage() => idWorkload.GetResourceUsage();

@@ -8,7 +8,7 @@ internal sealed class PublishWorkload(OrdoWorkload idWorkload, IReadOnlyList<Ben
     : IBenchmarkWorkload,
         IAsyncDisposable
 {
-    private static readonly byte[] Message = new byte[100];
+    private static readonly byte[] MessagePayload = new byte[100];
 
     private readonly OrdoClient[] _clients =
     [
@@ -19,7 +19,7 @@ internal sealed class PublishWorkload(OrdoWorkload idWorkload, IReadOnlyList<Ben
 
     public int MemberCount => members.Count;
 
-    public Task<int> FindLeaderAsync(CancellationToken stop) => idWorkload.FindLeaderAsync(stop);
+    public Task<int> FindLeaderIndexAsync(CancellationToken stop) => idWorkload.FindLeaderIndexAsync(stop);
 
     public void BeginRun()
     {
@@ -32,7 +32,7 @@ internal sealed class PublishWorkload(OrdoWorkload idWorkload, IReadOnlyList<Ben
         _topics = [.. _clients.Select(client => client.GetTopic($"bench-{_runCount}"))];
     }
 
-    public ValueTask<long> SendRequestAsync(int member) => _topics[member].PublishAsync(Message);
+    public ValueTask<long> RequestIdsAsync(int member) => _topics[member].PublishAsync(MessagePayload);
 
     public MemberResourceUsage GetResourceUsage() => idWorkload.GetResourceUsage();
 

@@ -11,9 +11,9 @@ namespace Ordo.Benchmarks.Topics;
 /// </summary>
 internal sealed class RedisWorkload : IBenchmarkWorkload, IAsyncDisposable
 {
-    private static readonly byte[] Message = new byte[100];
+    private static readonly byte[] MessagePayload = new byte[100];
 
-    private readonly Process _server;
+    private readonly Process _serverProcess;
     private readonly ConnectionMultiplexer _connection;
     private readonly IDatabase _database;
     private int _runCount;
@@ -21,7 +21,7 @@ internal sealed class RedisWorkload : IBenchmarkWorkload, IAsyncDisposable
 
     private RedisWorkload(Process server, ConnectionMultiplexer connection)
     {
-        _server = server;
+        _serverProcess = server;
         _connection = connection;
         _database = connection.GetDatabase();
     }
@@ -72,7 +72,7 @@ internal sealed class RedisWorkload : IBenchmarkWorkload, IAsyncDisposable
         }
     }
 
-    public Task<int> FindLeaderAsync(CancellationToken stop) => Task.FromResult(0);
+    public Task<int> FindLeaderIndexAsync(CancellationToken stop) => Task.FromResult(0);
 
     public void BeginRun()
     {
@@ -80,19 +80,20 @@ internal sealed class RedisWorkload : IBenchmarkWorkload, IAsyncDisposable
         _messageCount = 0;
     }
 
-    public async ValueTask<long> SendRequestAsync(int member)
+    public async ValueTask<long> RequestIdsAsync(int member)
     {
-        await _database.StreamAddAsync($"bench-{_runCount}", "m", Message);
+        await _database.StreamAddAsync($"bench-{_runCount}", "m", MessagePayload);
         return Interlocked.Increment(ref _messageCount); // Redis names messages by time: that each came once is not checked.
     }
 
-    public MemberResourceUsage GetResourceUsage() => new(null, MemberResourceUsage.GetCpuTime([_server.Id]), null);
+    public MemberResourceUsage GetResourceUsage() =>
+        new(null, MemberResourceUsage.GetCpuTime([_serverProcess.Id]), null);
 
     public async ValueTask DisposeAsync()
     {
         await _connection.DisposeAsync();
-        _server.Kill();
-        await _server.WaitForExitAsync();
-        _server.Dispose();
+        _serverProcess.Kill();
+        await _serverProcess.WaitForExitAsync();
+        _serverProcess.Dispose();
     }
 }

@@ -9,7 +9,7 @@ namespace Ordo.Benchmarks.Topics;
 /// <summary>What readers of a topic get: how soon, how fast from the beginning, and how many of them keep up.</summary>
 internal static class TopicReadersBench
 {
-    private const int ReaderCount = 1000;
+    private const int FanOutReaderCount = 1000;
     private const int WarmUpSeconds = 3; // Until then both sides compile.
 
     /// <summary>Runs the three, one after the other, on a cluster of its own.</summary>
@@ -37,7 +37,7 @@ internal static class TopicReadersBench
             duration,
             stop
         );
-        table.AddRow($"{ReaderCount} readers, 100 messages/s: all have the last one after, ms", $"{slowest:F0}");
+        table.AddRow($"{FanOutReaderCount} readers, 100 messages/s: all have the last one after, ms", $"{slowest:F0}");
         table.Write();
         if (received != expected)
         {
@@ -133,7 +133,7 @@ internal static class TopicReadersBench
         var slowest = 0.0;
         var gate = new Lock();
         var reading = Enumerable
-            .Range(0, ReaderCount)
+            .Range(0, FanOutReaderCount)
             .Select(index =>
                 Task.Run(
                     async () =>
@@ -170,7 +170,7 @@ internal static class TopicReadersBench
         );
         await Task.WhenAll(reading);
         clients.ForEach(client => client.Dispose());
-        return (received, (long)count * ReaderCount, slowest);
+        return (received, (long)count * FanOutReaderCount, slowest);
     }
 
     /// <summary>Publishes at an even pace, whether or not answers have come.</summary>

@@ -24,7 +24,7 @@ internal enum ChartLineKind
 internal sealed record ChartLine(string Name, ChartLineKind Kind, IReadOnlyList<ChartPoint> Points);
 
 /// <summary>A value on an axis that is written out.</summary>
-internal readonly record struct AxisTick(double Value, string Text);
+internal readonly record struct AxisTick(double Value, string Label);
 
 /// <summary>
 /// One axis; values are spaced evenly along it. A logarithmic axis is one whose values are logarithms and whose ticks
@@ -76,10 +76,16 @@ internal sealed record ChartAxis(string Label, double Min, double Max, IReadOnly
 /// <summary>A line chart.</summary>
 /// <param name="Title">What it shows, in one line.</param>
 /// <param name="Description">The same in a sentence or two, with its result, for whoever cannot see it.</param>
-/// <param name="X">The axis below.</param>
-/// <param name="Y">The axis on the left.</param>
+/// <param name="XAxis">The axis below.</param>
+/// <param name="YAxis">The axis on the left.</param>
 /// <param name="Lines">The lines; four at most can be told from each other.</param>
-internal sealed record Chart(string Title, string Description, ChartAxis X, ChartAxis Y, IReadOnlyList<ChartLine> Lines)
+internal sealed record Chart(
+    string Title,
+    string Description,
+    ChartAxis XAxis,
+    ChartAxis YAxis,
+    IReadOnlyList<ChartLine> Lines
+)
 {
     /// <summary>How many lines have looks of their own.</summary>
     public const int MaxLines = 4;

@@ -120,7 +120,7 @@ internal static class SvgChartRenderer
     private static XElement CreateAxes(Chart chart, PlotArea plot)
     {
         var axes = CreateElement("g");
-        foreach (var tick in chart.Y.Ticks)
+        foreach (var tick in chart.YAxis.Ticks)
         {
             var y = plot.ToPixelY(tick.Value);
             axes.Add(
@@ -132,11 +132,11 @@ internal static class SvgChartRenderer
                         $"M{FormatCoordinate(LeftMargin)} {FormatCoordinate(y)}H{FormatCoordinate(Width - RightMargin)}"
                     )
                 ),
-                CreateText(LeftMargin - 9, y + 4.5, tick.Text, anchor: "end")
+                CreateText(LeftMargin - 9, y + 4.5, tick.Label, anchor: "end")
             );
         }
 
-        var bottom = plot.ToPixelY(chart.Y.Min);
+        var bottom = plot.ToPixelY(chart.YAxis.Min);
         axes.Add(
             CreateElement(
                 "path",
@@ -147,21 +147,21 @@ internal static class SvgChartRenderer
                 )
             )
         );
-        foreach (var tick in chart.X.Ticks)
+        foreach (var tick in chart.XAxis.Ticks)
         {
             var x = plot.ToPixelX(tick.Value);
             axes.Add(
                 CreateElement("path", ("class", "axis"), ("d", $"M{FormatCoordinate(x)} {FormatCoordinate(bottom)}v5")),
-                CreateText(x, bottom + 20, tick.Text, anchor: "middle")
+                CreateText(x, bottom + 20, tick.Label, anchor: "middle")
             );
         }
 
         var middle = bottom - (PlotHeight / 2);
-        var label = CreateText(18, middle, chart.Y.Label, anchor: "middle");
+        var label = CreateText(18, middle, chart.YAxis.Label, anchor: "middle");
         label.Add(new XAttribute("transform", $"rotate(-90 18 {FormatCoordinate(middle)})"));
         axes.Add(
             label,
-            CreateText((LeftMargin + Width - RightMargin) / 2, bottom + 44, chart.X.Label, anchor: "middle")
+            CreateText((LeftMargin + Width - RightMargin) / 2, bottom + 44, chart.XAxis.Label, anchor: "middle")
         );
         return axes;
     }
@@ -251,9 +251,9 @@ internal static class SvgChartRenderer
     private sealed class PlotArea(Chart chart, double top)
     {
         public double ToPixelX(double value) =>
-            LeftMargin + (Normalize(chart.X, value) * (Width - LeftMargin - RightMargin));
+            LeftMargin + (Normalize(chart.XAxis, value) * (Width - LeftMargin - RightMargin));
 
-        public double ToPixelY(double value) => top + ((1 - Normalize(chart.Y, value)) * PlotHeight);
+        public double ToPixelY(double value) => top + ((1 - Normalize(chart.YAxis, value)) * PlotHeight);
 
         private static double Normalize(ChartAxis axis, double value) => (value - axis.Min) / (axis.Max - axis.Min);
     }

@@ -70,7 +70,7 @@ internal static class KeyLinearizabilityChecker
         private readonly bool[] _isLinearized;
         private readonly HashSet<(ulong, ulong, string?)> _visitedStates = [];
         private readonly ulong[] _operationHashes;
-        private int _remainingCount;
+        private int _remainingOperationCount;
         private int _stepCount;
         private (ulong A, ulong B) _linearizedSetHash;
 
@@ -93,7 +93,7 @@ internal static class KeyLinearizabilityChecker
                 _operationHashes[i] = random.NextUInt64();
             }
 
-            _remainingCount = _operations.Count(operation => operation.IsOutcomeKnown);
+            _remainingOperationCount = _operations.Count(operation => operation.IsOutcomeKnown);
         }
 
         public bool? Run()
@@ -107,7 +107,7 @@ internal static class KeyLinearizabilityChecker
         /// </summary>
         private bool SearchFrom(int first, string? text)
         {
-            if (_remainingCount == 0)
+            if (_remainingOperationCount == 0)
             {
                 return true;
             }
@@ -167,7 +167,7 @@ internal static class KeyLinearizabilityChecker
                 _linearizedSetHash.A ^ _operationHashes[2 * i],
                 _linearizedSetHash.B ^ _operationHashes[(2 * i) + 1]
             );
-            _remainingCount -= _operations[i].IsOutcomeKnown ? (isLinearized ? 1 : -1) : 0;
+            _remainingOperationCount -= _operations[i].IsOutcomeKnown ? (isLinearized ? 1 : -1) : 0;
         }
     }
 }

@@ -14,7 +14,7 @@ internal sealed class ReplicaPlacementChecker : IRingChecker
         {
             var owner = ring.Nodes[i];
             var replicas = ring.GetReplicaSet(i);
-            foreach (var entry in owner.ChordNode.Store.GetRange(ring.GetNodeAt(i - 1).Self.Id, owner.Self.Id))
+            foreach (var entry in owner.ChordNode.Store.GetEntriesInRange(ring.GetNodeAt(i - 1).Self.Id, owner.Self.Id))
             {
                 if (!entry.IsTombstone && ValidateReplicaVersions(replicas, entry) is { } error)
                 {

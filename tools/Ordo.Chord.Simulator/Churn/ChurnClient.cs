@@ -10,7 +10,7 @@ internal sealed class ChurnClient(ChordSimulationWorld world, OperationHistory h
     private static readonly TimeSpan OperationTimeout = TimeSpan.FromSeconds(12);
 
     private readonly SeededRandom _random = new(world.Random.NextUInt64());
-    private readonly List<SimulatedChordNode> _members = [];
+    private readonly List<SimulatedChordNode> _memberNodes = [];
     private (string Key, KeyOperation Operation)? _pendingOperation;
     private bool _isTimerSet;
     private long _generatedTextCount;
@@ -19,7 +19,7 @@ internal sealed class ChurnClient(ChordSimulationWorld world, OperationHistory h
     public bool IsStopped { get; set; }
 
     /// <summary>How many operations ended as wanted or with a clear no.</summary>
-    public long CompletedCount { get; private set; }
+    public long CompletedOperationCount { get; private set; }
 
     /// <summary>Begins.</summary>
     public void Start() =>
@@ -49,7 +49,7 @@ internal sealed class ChurnClient(ChordSimulationWorld world, OperationHistory h
             if (_pendingOperation?.Operation == operation)
             {
                 operation.Complete(world.Now, outcome.Kind, outcome.Text);
-                CompletedCount += operation.IsOutcomeKnown ? 1 : 0;
+                CompletedOperationCount += operation.IsOutcomeKnown ? 1 : 0;
                 EndOperation();
             }
         });
@@ -102,7 +102,7 @@ internal sealed class ChurnClient(ChordSimulationWorld world, OperationHistory h
 
     private SimulatedChordNode? PickMember()
     {
-        _members.Clear();
+        _memberNodes.Clear();
         foreach (var host in world.Hosts)
         {
             foreach (var node in host.Nodes)
@@ -113,11 +113,11 @@ internal sealed class ChurnClient(ChordSimulationWorld world, OperationHistory h
                     && node.ChordNode.State == Ordo.Chord.Core.Maintenance.NodeState.Member
                 )
                 {
-                    _members.Add(node);
+                    _memberNodes.Add(node);
                 }
             }
         }
 
-        return _members.Count == 0 ? null : _members[_random.Next(_members.Count)];
+        return _memberNodes.Count == 0 ? null : _memberNodes[_random.Next(_memberNodes.Count)];
     }
 }

@@ -161,7 +161,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
         var host = AddHost();
         JoinHost(host);
         RecordFault("join");
-        if (profile.Options.ReplicationFactor > 1 && _random.NextBool(0.2))
+        if (profile.ChordOptions.ReplicationFactor > 1 && _random.NextBool(0.2))
         {
             RecordFault("crash during join");
             world.Events.ScheduleAfter(_random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(60)), () =>
@@ -263,8 +263,12 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
     /// </summary>
     private int GetMaxConcurrentFailures(List<SimulatedChordHost> hosts)
     {
-        var falseSuspicions = profile.Network.LossChance > 0 || profile.Network.LatencySpikeChance > 0 ? 1 : 0;
-        return Math.Min(profile.Options.ReplicationFactor - 1 - falseSuspicions, hosts.Count - 1 - falseSuspicions);
+        var falseSuspicions =
+            profile.NetworkProfile.LossChance > 0 || profile.NetworkProfile.LatencySpikeChance > 0 ? 1 : 0;
+        return Math.Min(
+            profile.ChordOptions.ReplicationFactor - 1 - falseSuspicions,
+            hosts.Count - 1 - falseSuspicions
+        );
     }
 
     private void PauseAdjacentHosts(List<SimulatedChordHost> hosts)
@@ -342,7 +346,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
         var usedIds = world.GetNodes().ConvertAll(node => node.Self.Id);
         while (true)
         {
-            var nodeId = profile.Options.IdSpace.HashNodeAddress(address, number);
+            var nodeId = profile.ChordOptions.IdSpace.HashNodeAddress(address, number);
             if (!usedIds.Contains(nodeId))
             {
                 return nodeId;

@@ -5,8 +5,8 @@ namespace Ordo.Chord.Simulator;
 
 /// <summary>The character of a seed.</summary>
 /// <param name="Mode">What may go wrong.</param>
-/// <param name="Options">How the ring is kept.</param>
-/// <param name="Network">How messages travel.</param>
+/// <param name="ChordOptions">How the ring is kept.</param>
+/// <param name="NetworkProfile">How messages travel.</param>
 /// <param name="HostCount">How many processes there are at first.</param>
 /// <param name="MaxHosts">How many there may be at once.</param>
 /// <param name="VirtualNodesPerHost">How many nodes each of them has.</param>
@@ -14,8 +14,8 @@ namespace Ordo.Chord.Simulator;
 /// <param name="FaultCount">How many faults happen.</param>
 internal sealed record ChurnProfile(
     ChurnMode Mode,
-    ChordOptions Options,
-    NetworkProfile Network,
+    ChordOptions ChordOptions,
+    NetworkProfile NetworkProfile,
     int HostCount,
     int MaxHosts,
     int VirtualNodesPerHost,
@@ -30,7 +30,7 @@ internal sealed record ChurnProfile(
 
     /// <summary>In a few words.</summary>
     public string Summary =>
-        $"{Mode}, {(StartsWithOneHost ? 1 : HostCount)} hosts of {VirtualNodesPerHost}, {Options.ReplicationFactor} replicas, {Options.SuccessorListLength} successors, {Options.IdSpace.Bits} bits, {ClientCount} clients";
+        $"{Mode}, {(StartsWithOneHost ? 1 : HostCount)} hosts of {VirtualNodesPerHost}, {ChordOptions.ReplicationFactor} replicas, {ChordOptions.SuccessorListLength} successors, {ChordOptions.IdSpace.Bits} bits, {ClientCount} clients";
 
     /// <summary>Draws a profile.</summary>
     public static ChurnProfile CreateRandom(ulong seed, ChurnMode? mode = null)

@@ -27,7 +27,7 @@ internal sealed class ChurnRun
     {
         Seed = seed;
         Profile = profile;
-        _world = new ChordSimulationWorld(seed, Profile.Options, Profile.Network, trace);
+        _world = new ChordSimulationWorld(seed, Profile.ChordOptions, Profile.NetworkProfile, trace);
         _faultInjector = new ChurnFaultInjector(_world, Profile);
         _random = new SeededRandom(_world.Random.NextUInt64());
         var keys = new KeyPicker();
@@ -146,7 +146,7 @@ internal sealed class ChurnRun
 
     /// <summary>Waits until the ring is whole and every owner has heard all others: the next fault may come.</summary>
     private void WaitForTopologyConvergence() =>
-        WaitForConvergence(Checkers.AsSpan(0, Profile.Network.LossChance > 0 ? 0 : 2).ToArray());
+        WaitForConvergence(Checkers.AsSpan(0, Profile.NetworkProfile.LossChance > 0 ? 0 : 2).ToArray());
 
     private void WaitForConvergence(IRingChecker[] checkers)
     {

@@ -30,7 +30,7 @@ internal static class MassDepartureScenario
     public static bool Run(ulong seed, TextWriter? trace = null)
     {
         var profile = ChurnProfile.CreateRandom(seed, ChurnMode.Reliable);
-        var world = new ChordSimulationWorld(seed, profile.Options with { IdSpace = IdSpace.Sha1 }, trace: trace);
+        var world = new ChordSimulationWorld(seed, profile.ChordOptions with { IdSpace = IdSpace.Sha1 }, trace: trace);
         var keys = StableRingBuilder
             .Build(world, profile.HostCount, profile.VirtualNodesPerHost)
             .Select(StoreOneKey)
@@ -80,7 +80,8 @@ internal static class MassDepartureScenario
     {
         var name = new EntryName(node.Self.Id, "key");
         node.InvokeAndDrainOutbox(
-            (machine, now) => machine.ImportEntries(now, [StoreEntry.CreateNextVersion(null, name, "value", 1, 0)])
+            (machine, now) =>
+                machine.ImportLegacyEntries(now, [StoreEntry.CreateNextVersion(null, name, "value", 1, 0)])
         );
         return name;
     }

@@ -17,7 +17,7 @@ internal static class ChordPaperSetup
     /// <summary>
     /// How long a message travels. The same for all, so that they keep their order without being watched.
     /// </summary>
-    public static readonly TimeSpan Latency = TimeSpan.FromMilliseconds(50);
+    public static readonly TimeSpan MessageLatency = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
     /// How many nodes behind it a node knows, so that the death of half of them leaves one with high probability:
@@ -34,7 +34,7 @@ internal static class ChordPaperSetup
             ReplicationFactor = 1,
             StabilizeInterval = MaintenanceInterval,
             FixFingersInterval = MaintenanceInterval,
-            SyncInterval = TimeSpan.FromHours(1),
+            ReplicaSyncInterval = TimeSpan.FromHours(1),
             ResponseTimeout = TimeSpan.FromMilliseconds(500),
             MaxRequestAttempts = 1,
             LeaseDuration = MaintenanceInterval * 2,
@@ -47,8 +47,8 @@ internal static class ChordPaperSetup
             options,
             new NetworkProfile
             {
-                MinLatency = Latency,
-                MaxLatency = Latency,
+                MinLatency = MessageLatency,
+                MaxLatency = MessageLatency,
                 PreservesOrder = false,
             }
         );

@@ -69,16 +69,16 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                 new AcceptanceCriterion(
                     $"Failed lookups with {PaperNodeCount} nodes at each rate of the paper up to 0.10/s",
                     "0",
-                    $"{small.Where(IsPaperConfiguration).Sum(static measurement => measurement.Result.LookupStatistics.FailedCount)} of {NumberText.FormatGrouped(small.Where(IsPaperConfiguration).Sum(static measurement => measurement.Result.LookupStatistics.Count))}",
+                    $"{small.Where(IsPaperConfiguration).Sum(static measurement => measurement.Simulation.LookupStatistics.FailedCount)} of {NumberText.FormatGrouped(small.Where(IsPaperConfiguration).Sum(static measurement => measurement.Simulation.LookupStatistics.Count))}",
                     small
                         .Where(IsPaperConfiguration)
-                        .All(static measurement => measurement.Result.LookupStatistics.FailedCount == 0)
+                        .All(static measurement => measurement.Simulation.LookupStatistics.FailedCount == 0)
                 ),
                 new AcceptanceCriterion(
                     $"Failed lookups with {NumberText.FormatGrouped(scale.NodeCount)} nodes at the same churn of each node, {NumberText.FormatFixed(large.Parameters.ChurnRate)}/s",
                     "0",
-                    $"{large.Result.LookupStatistics.FailedCount} of {NumberText.FormatGrouped(large.Result.LookupStatistics.Count)}",
-                    large.Result.LookupStatistics.FailedCount == 0
+                    $"{large.Simulation.LookupStatistics.FailedCount} of {NumberText.FormatGrouped(large.Simulation.LookupStatistics.Count)}",
+                    large.Simulation.LookupStatistics.FailedCount == 0
                 ),
             ]
         );
@@ -125,16 +125,16 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                         [
                             NumberText.FormatGrouped(measurement.Parameters.NodeCount),
                             NumberText.FormatFixed(measurement.Parameters.ChurnRate),
-                            NumberText.FormatGrouped(measurement.Result.JoinCount),
-                            NumberText.FormatGrouped(measurement.Result.CrashCount),
-                            NumberText.FormatGrouped(measurement.Result.LookupStatistics.Count),
-                            NumberText.FormatGrouped(measurement.Result.LookupStatistics.FailedCount),
-                            NumberText.FormatPercent(measurement.Result.LookupStatistics.FractionWithTimeouts),
+                            NumberText.FormatGrouped(measurement.Simulation.JoinCount),
+                            NumberText.FormatGrouped(measurement.Simulation.CrashCount),
+                            NumberText.FormatGrouped(measurement.Simulation.LookupStatistics.Count),
+                            NumberText.FormatGrouped(measurement.Simulation.LookupStatistics.FailedCount),
+                            NumberText.FormatPercent(measurement.Simulation.LookupStatistics.FractionWithTimeouts),
                             IsPaperConfiguration(measurement)
                                 ? NumberText.FormatPercent(EstimatePaperFailureRate(measurement.Parameters))
                                 : "–",
-                            FormatDistribution(measurement.Result.LookupStatistics.PathLengths),
-                            FormatDistribution(measurement.Result.LookupStatistics.TimeoutsPerLookup),
+                            FormatDistribution(measurement.Simulation.LookupStatistics.PathLengths),
+                            FormatDistribution(measurement.Simulation.LookupStatistics.TimeoutsPerLookup),
                             FormatVerdict(measurement),
                         ]
                 ),
@@ -142,7 +142,7 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
         );
 
     private static string FormatVerdict(Measurement measurement) =>
-        (measurement.Result.LookupStatistics.FailedCount, measurement.Parameters) switch
+        (measurement.Simulation.LookupStatistics.FailedCount, measurement.Parameters) switch
         {
             (0, _) => "holds",
             (_, { NodeCount: PaperNodeCount, ChurnRate: > MaxPaperChurnRate }) => "no bar",
@@ -159,7 +159,7 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
             ChartAxis.FromZero("joins each second, and crashes each second", measurements[^1].Parameters.ChurnRate),
             ChartAxis.FromZero(
                 "part of the lookups",
-                measurements.Max(static measurement => measurement.Result.LookupStatistics.FractionWithTimeouts),
+                measurements.Max(static measurement => measurement.Simulation.LookupStatistics.FractionWithTimeouts),
                 " %",
                 100
             ),
@@ -170,7 +170,7 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                     [
                         .. measurements.Select(static measurement => new ChartPoint(
                             measurement.Parameters.ChurnRate,
-                            measurement.Result.LookupStatistics.FailedFraction
+                            measurement.Simulation.LookupStatistics.FailedFraction
                         )),
                     ]
                 ),
@@ -180,7 +180,7 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                     [
                         .. measurements.Select(static measurement => new ChartPoint(
                             measurement.Parameters.ChurnRate,
-                            measurement.Result.LookupStatistics.FractionWithTimeouts
+                            measurement.Simulation.LookupStatistics.FractionWithTimeouts
                         )),
                     ]
                 ),
@@ -206,8 +206,8 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                 "nodes, of each lookup",
                 measurements.Max(static measurement =>
                     Math.Max(
-                        measurement.Result.LookupStatistics.PathLengths.Percentile(0.99),
-                        measurement.Result.LookupStatistics.TimeoutsPerLookup.Percentile(0.99)
+                        measurement.Simulation.LookupStatistics.PathLengths.Percentile(0.99),
+                        measurement.Simulation.LookupStatistics.TimeoutsPerLookup.Percentile(0.99)
                     )
                 )
             ),
@@ -217,7 +217,7 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                     ChartLineKind.Measured,
                     [
                         .. measurements.Select(static measurement =>
-                            ToPoint(measurement, measurement.Result.LookupStatistics.PathLengths)
+                            ToPoint(measurement, measurement.Simulation.LookupStatistics.PathLengths)
                         ),
                     ]
                 ),
@@ -226,7 +226,7 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                     ChartLineKind.Measured,
                     [
                         .. measurements.Select(static measurement =>
-                            ToPoint(measurement, measurement.Result.LookupStatistics.TimeoutsPerLookup)
+                            ToPoint(measurement, measurement.Simulation.LookupStatistics.TimeoutsPerLookup)
                         ),
                     ]
                 ),
@@ -241,5 +241,5 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
             distribution.Percentile(0.99)
         );
 
-    private sealed record Measurement(ChurnParameters Parameters, PoissonChurnSimulation Result);
+    private sealed record Measurement(ChurnParameters Parameters, PoissonChurnSimulation Simulation);
 }

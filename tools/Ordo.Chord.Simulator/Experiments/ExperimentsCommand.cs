@@ -59,7 +59,7 @@ internal static class ExperimentsCommand
             sections.Add(experiment.Run(scale));
         }
 
-        ExperimentReport.Write(folder, scale, sections);
+        ExperimentReportWriter.Write(folder, scale, sections);
         using var process = Process.GetCurrentProcess();
         scale.ProgressWriter.WriteLine(
             $"done in {stopwatch.Elapsed.TotalSeconds:F0} s, {process.PeakWorkingSet64 >> 20} MiB at most"
@@ -68,7 +68,7 @@ internal static class ExperimentsCommand
         foreach (var criterion in criteria)
         {
             Console.WriteLine(
-                $"{(criterion.IsMet ? "holds " : "MISSED")} {criterion.Description}: {criterion.Measured} ({criterion.Target})"
+                $"{(criterion.IsMet ? "holds " : "MISSED")} {criterion.Description}: {criterion.MeasuredValue} ({criterion.Target})"
             );
         }
 

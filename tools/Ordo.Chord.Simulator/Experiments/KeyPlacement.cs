@@ -10,8 +10,8 @@ namespace Ordo.Chord.Simulator.Experiments;
 internal sealed class KeyPlacement
 {
     private readonly RingId[] _nodeIds;
-    private readonly int[] _hostIndexes;
-    private readonly int[] _keyCounts;
+    private readonly int[] _hostIndexesByNode;
+    private readonly int[] _keyCountsByHost;
     private readonly string _namePrefix;
     private int _totalKeyCount;
 
@@ -22,19 +22,19 @@ internal sealed class KeyPlacement
     public KeyPlacement(int hosts, int virtualNodes, ulong run)
     {
         _namePrefix = string.Create(CultureInfo.InvariantCulture, $"{run}/");
-        _keyCounts = new int[hosts];
+        _keyCountsByHost = new int[hosts];
         _nodeIds = new RingId[hosts * virtualNodes];
-        _hostIndexes = new int[_nodeIds.Length];
+        _hostIndexesByNode = new int[_nodeIds.Length];
         for (var i = 0; i < _nodeIds.Length; i++)
         {
-            _hostIndexes[i] = i / virtualNodes;
+            _hostIndexesByNode[i] = i / virtualNodes;
             _nodeIds[i] = IdSpace.Sha1.HashNodeAddress(
-                _namePrefix + ChordSimulationWorld.GetHostAddress(_hostIndexes[i]),
+                _namePrefix + ChordSimulationWorld.GetHostAddress(_hostIndexesByNode[i]),
                 i % virtualNodes
             );
         }
 
-        Array.Sort(_nodeIds, _hostIndexes);
+        Array.Sort(_nodeIds, _hostIndexesByNode);
     }
 
     /// <summary>Gives keys to the processes until there are so many.</summary>
@@ -46,14 +46,14 @@ internal sealed class KeyPlacement
                 _nodeIds,
                 IdSpace.Sha1.HashKey(string.Create(CultureInfo.InvariantCulture, $"{_namePrefix}key {_totalKeyCount}"))
             );
-            _keyCounts[_hostIndexes[(index < 0 ? ~index : index) % _nodeIds.Length]]++;
+            _keyCountsByHost[_hostIndexesByNode[(index < 0 ? ~index : index) % _nodeIds.Length]]++;
         }
     }
 
     /// <summary>Adds the number of keys of each process.</summary>
     public void AddKeyCountsTo(Distribution keysPerHost)
     {
-        foreach (var keyCount in _keyCounts)
+        foreach (var keyCount in _keyCountsByHost)
         {
             keysPerHost.Add(keyCount);
         }

@@ -67,9 +67,9 @@ internal sealed class MassFailureExperiment : IExperiment
                     .Select(measurement => new AcceptanceCriterion(
                         $"Failed lookups at N = {NumberText.FormatGrouped(scale.NodeCount)} after half of the nodes died at once, before and after stabilising",
                         "0",
-                        $"{measurement.BeforeStabilization.FailedCount} of {NumberText.FormatGrouped(measurement.BeforeStabilization.Count)}, {measurement.AfterStabilization.FailedCount} of {NumberText.FormatGrouped(measurement.AfterStabilization.Count)}",
-                        measurement.BeforeStabilization.FailedCount == 0
-                            && measurement.AfterStabilization.FailedCount == 0
+                        $"{measurement.LookupsBeforeStabilization.FailedCount} of {NumberText.FormatGrouped(measurement.LookupsBeforeStabilization.Count)}, {measurement.LookupsAfterStabilization.FailedCount} of {NumberText.FormatGrouped(measurement.LookupsAfterStabilization.Count)}",
+                        measurement.LookupsBeforeStabilization.FailedCount == 0
+                            && measurement.LookupsAfterStabilization.FailedCount == 0
                     )),
             ]
         );
@@ -95,18 +95,19 @@ internal sealed class MassFailureExperiment : IExperiment
                     (IReadOnlyList<string>)
                         [
                             NumberText.FormatCompact(measurement.FailureFraction),
-                            NumberText.FormatGrouped(measurement.BeforeStabilization.FailedCount),
-                            FormatDistribution(measurement.BeforeStabilization.PathLengths),
-                            FormatDistribution(measurement.BeforeStabilization.TimeoutsPerLookup),
+                            NumberText.FormatGrouped(measurement.LookupsBeforeStabilization.FailedCount),
+                            FormatDistribution(measurement.LookupsBeforeStabilization.PathLengths),
+                            FormatDistribution(measurement.LookupsBeforeStabilization.TimeoutsPerLookup),
                             measurement.FailureFraction == 0
                                 ? "–"
                                 : $"{NumberText.FormatFixed(measurement.StabilizationTime.TotalMinutes, 0)} min",
-                            NumberText.FormatGrouped(measurement.AfterStabilization.FailedCount),
-                            FormatDistribution(measurement.AfterStabilization.PathLengths),
+                            NumberText.FormatGrouped(measurement.LookupsAfterStabilization.FailedCount),
+                            FormatDistribution(measurement.LookupsAfterStabilization.PathLengths),
                             NumberText.FormatPercent(measurement.KeyLossWithoutReplication),
                             "≈ " + NumberText.FormatPercent(measurement.FailureFraction, 0),
                             NumberText.FormatPercent(measurement.KeyLossWithReplication),
-                            measurement.BeforeStabilization.FailedCount + measurement.AfterStabilization.FailedCount
+                            measurement.LookupsBeforeStabilization.FailedCount
+                                + measurement.LookupsAfterStabilization.FailedCount
                             == 0
                                 ? "holds"
                                 : "**missed**",
@@ -127,8 +128,8 @@ internal sealed class MassFailureExperiment : IExperiment
                 "nodes, of each lookup",
                 measurements.Max(static measurement =>
                     Math.Max(
-                        measurement.BeforeStabilization.TimeoutsPerLookup.Percentile(0.99),
-                        measurement.BeforeStabilization.PathLengths.Percentile(0.99)
+                        measurement.LookupsBeforeStabilization.TimeoutsPerLookup.Percentile(0.99),
+                        measurement.LookupsBeforeStabilization.PathLengths.Percentile(0.99)
                     )
                 )
             ),
@@ -138,7 +139,7 @@ internal sealed class MassFailureExperiment : IExperiment
                     ChartLineKind.Measured,
                     [
                         .. measurements.Select(static measurement =>
-                            ToPoint(measurement, measurement.BeforeStabilization.PathLengths)
+                            ToPoint(measurement, measurement.LookupsBeforeStabilization.PathLengths)
                         ),
                     ]
                 ),
@@ -147,7 +148,7 @@ internal sealed class MassFailureExperiment : IExperiment
                     ChartLineKind.Measured,
                     [
                         .. measurements.Select(static measurement =>
-                            ToPoint(measurement, measurement.BeforeStabilization.TimeoutsPerLookup)
+                            ToPoint(measurement, measurement.LookupsBeforeStabilization.TimeoutsPerLookup)
                         ),
                     ]
                 ),
@@ -168,8 +169,8 @@ internal sealed class MassFailureExperiment : IExperiment
                         .. measurements.Select(static measurement => new ChartPoint(
                             measurement.FailureFraction,
                             Math.Max(
-                                measurement.BeforeStabilization.FailedFraction,
-                                measurement.AfterStabilization.FailedFraction
+                                measurement.LookupsBeforeStabilization.FailedFraction,
+                                measurement.LookupsAfterStabilization.FailedFraction
                             )
                         )),
                     ]
@@ -217,8 +218,8 @@ internal sealed class MassFailureExperiment : IExperiment
 
     private sealed record Measurement(
         double FailureFraction,
-        LookupStatistics BeforeStabilization,
-        LookupStatistics AfterStabilization,
+        LookupStatistics LookupsBeforeStabilization,
+        LookupStatistics LookupsAfterStabilization,
         TimeSpan StabilizationTime,
         double KeyLossWithoutReplication,
         double KeyLossWithReplication

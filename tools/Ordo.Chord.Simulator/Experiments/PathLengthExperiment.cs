@@ -40,7 +40,7 @@ internal sealed class PathLengthExperiment : IExperiment
         var large = measurements.Find(measurement => measurement.NodeCount == scale.NodeCount)!;
         return new ReportSection(
             "Path length",
-            $"Rings at rest of 2³ nodes and more. In each {NumberText.FormatGrouped(large.WithSuccessorList.Count)} keys at random places are looked up from nodes chosen at random, once with lists of 2·log₂N successors as "
+            $"Rings at rest of 2³ nodes and more. In each {NumberText.FormatGrouped(large.LookupsWithSuccessorList.Count)} keys at random places are looked up from nodes chosen at random, once with lists of 2·log₂N successors as "
                 + "all other experiments have them, and once with fingers and one successor only. The **path** is the number of nodes that answered a question of the lookup, the owner itself, which is "
                 + "always asked as well, among them and the asking node not. A long list shortens the last part of the way.",
             "The paper defines the path length as the number of nodes traversed, and finds that it is about ½·log₂N in the mean (figure 10a, 2³ to 2¹⁴ nodes); lists of successors are not part of it.",
@@ -103,9 +103,9 @@ internal sealed class PathLengthExperiment : IExperiment
                     (IReadOnlyList<string>)
                         [
                             NumberText.FormatGrouped(measurement.NodeCount),
-                            FormatDistribution(measurement.WithSuccessorList.PathLengths),
+                            FormatDistribution(measurement.LookupsWithSuccessorList.PathLengths),
                             NumberText.FormatGrouped(ChordPaperSetup.GetSuccessorListLength(measurement.NodeCount)),
-                            FormatDistribution(measurement.WithSingleSuccessor.PathLengths),
+                            FormatDistribution(measurement.LookupsWithSingleSuccessor.PathLengths),
                             NumberText.FormatFixed(measurement.ExpectedPathLength),
                             NumberText.FormatFixed(measurement.ExpectedPathLength + MeanPathTolerance),
                             ToCriterion(measurement).Verdict,
@@ -121,16 +121,16 @@ internal sealed class PathLengthExperiment : IExperiment
         new(
             $"Mean path at N = {NumberText.FormatGrouped(measurement.NodeCount)} with the successor lists used",
             $"≤ ½·log₂N + ½ = {NumberText.FormatFixed(measurement.ExpectedPathLength + MeanPathTolerance)}",
-            NumberText.FormatFixed(measurement.WithSuccessorList.PathLengths.Mean),
-            measurement.WithSuccessorList.PathLengths.Mean <= measurement.ExpectedPathLength + MeanPathTolerance
+            NumberText.FormatFixed(measurement.LookupsWithSuccessorList.PathLengths.Mean),
+            measurement.LookupsWithSuccessorList.PathLengths.Mean <= measurement.ExpectedPathLength + MeanPathTolerance
         );
 
     private static Chart CreatePathLengthChart(List<Measurement> measurements)
     {
         var maxValue = measurements.Max(static measurement =>
             Math.Max(
-                measurement.WithSuccessorList.PathLengths.Percentile(0.99),
-                measurement.WithSingleSuccessor.PathLengths.Percentile(0.99)
+                measurement.LookupsWithSuccessorList.PathLengths.Percentile(0.99),
+                measurement.LookupsWithSingleSuccessor.PathLengths.Percentile(0.99)
             )
         );
         var ticks = measurements
@@ -149,14 +149,18 @@ internal sealed class PathLengthExperiment : IExperiment
                 new ChartLine(
                     "2·log₂N successors (1st–99th percentile)",
                     ChartLineKind.Measured,
-                    [.. measurements.Select(static measurement => ToPoint(measurement, measurement.WithSuccessorList))]
+                    [
+                        .. measurements.Select(static measurement =>
+                            ToPoint(measurement, measurement.LookupsWithSuccessorList)
+                        ),
+                    ]
                 ),
                 new ChartLine(
                     "fingers and one successor",
                     ChartLineKind.Measured,
                     [
                         .. measurements.Select(static measurement =>
-                            ToPoint(measurement, measurement.WithSingleSuccessor)
+                            ToPoint(measurement, measurement.LookupsWithSingleSuccessor)
                         ),
                     ]
                 ),
@@ -180,13 +184,16 @@ internal sealed class PathLengthExperiment : IExperiment
             "Which part of the lookups has which path length: one hump around the mean, as in figure 10b of the paper.",
             ChartAxis.FromZero(
                 "nodes asked",
-                Math.Max(measurement.WithSuccessorList.PathLengths.Max, measurement.WithSingleSuccessor.PathLengths.Max)
+                Math.Max(
+                    measurement.LookupsWithSuccessorList.PathLengths.Max,
+                    measurement.LookupsWithSingleSuccessor.PathLengths.Max
+                )
             ),
             ChartAxis.FromZero(
                 "part of the lookups",
                 Math.Max(
-                    GetMaxFrequency(measurement.WithSuccessorList.PathLengths),
-                    GetMaxFrequency(measurement.WithSingleSuccessor.PathLengths)
+                    GetMaxFrequency(measurement.LookupsWithSuccessorList.PathLengths),
+                    GetMaxFrequency(measurement.LookupsWithSingleSuccessor.PathLengths)
                 ),
                 " %",
                 100
@@ -195,12 +202,12 @@ internal sealed class PathLengthExperiment : IExperiment
                 new ChartLine(
                     "2·log₂N successors",
                     ChartLineKind.Measured,
-                    ToHistogramPoints(measurement.WithSuccessorList.PathLengths)
+                    ToHistogramPoints(measurement.LookupsWithSuccessorList.PathLengths)
                 ),
                 new ChartLine(
                     "fingers and one successor",
                     ChartLineKind.Measured,
-                    ToHistogramPoints(measurement.WithSingleSuccessor.PathLengths)
+                    ToHistogramPoints(measurement.LookupsWithSingleSuccessor.PathLengths)
                 ),
             ]
         );
@@ -221,8 +228,8 @@ internal sealed class PathLengthExperiment : IExperiment
     /// <summary>What was measured in rings of one size.</summary>
     private sealed record Measurement(
         int NodeCount,
-        LookupStatistics WithSuccessorList,
-        LookupStatistics WithSingleSuccessor
+        LookupStatistics LookupsWithSuccessorList,
+        LookupStatistics LookupsWithSingleSuccessor
     )
     {
         public double ExpectedPathLength => Math.Log2(NodeCount) / 2;

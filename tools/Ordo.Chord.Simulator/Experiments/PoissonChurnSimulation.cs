@@ -28,7 +28,7 @@ internal sealed class PoissonChurnSimulation
     private readonly ChordSimulationWorld _world;
     private readonly SeededRandom _random;
     private readonly List<SimulatedChordNode> _members;
-    private readonly List<SimulatedChordNode> _joining = [];
+    private readonly List<SimulatedChordNode> _joiningNodes = [];
     private readonly Instant _measureFrom;
     private readonly Instant _measureUntil;
 
@@ -95,7 +95,7 @@ internal sealed class PoissonChurnSimulation
     {
         MoveJoinedNodesToMembers();
         var node = _world.AddNode();
-        _joining.Add(node);
+        _joiningNodes.Add(node);
         node.Join(PickMember().Self);
     }
 
@@ -139,12 +139,12 @@ internal sealed class PoissonChurnSimulation
     /// <summary>Counts the nodes that have become members since the last call.</summary>
     private void MoveJoinedNodesToMembers()
     {
-        for (var i = _joining.Count - 1; i >= 0; i--)
+        for (var i = _joiningNodes.Count - 1; i >= 0; i--)
         {
-            if (_joining[i].ChordNode.State == NodeState.Member)
+            if (_joiningNodes[i].ChordNode.State == NodeState.Member)
             {
-                _members.Insert(FindSuccessorIndex(_joining[i].Self.Id), _joining[i]);
-                _joining.RemoveAt(i);
+                _members.Insert(FindSuccessorIndex(_joiningNodes[i].Self.Id), _joiningNodes[i]);
+                _joiningNodes.RemoveAt(i);
                 JoinCount++;
             }
         }

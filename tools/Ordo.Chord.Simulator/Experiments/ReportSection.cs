@@ -5,9 +5,9 @@ namespace Ordo.Chord.Simulator.Experiments;
 /// <summary>Something that was promised of the figures, and whether it is so.</summary>
 /// <param name="Description">What is promised.</param>
 /// <param name="Target">The limit.</param>
-/// <param name="Measured">The figure.</param>
+/// <param name="MeasuredValue">The figure.</param>
 /// <param name="IsMet">Whether it is within the limit.</param>
-internal sealed record AcceptanceCriterion(string Description, string Target, string Measured, bool IsMet)
+internal sealed record AcceptanceCriterion(string Description, string Target, string MeasuredValue, bool IsMet)
 {
     /// <summary>The word for a table.</summary>
     public string Verdict => IsMet ? "holds" : "**missed**";

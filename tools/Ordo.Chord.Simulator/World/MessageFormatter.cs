@@ -10,7 +10,7 @@ namespace Ordo.Chord.Simulator;
 /// </summary>
 internal static class MessageFormatter
 {
-    private static readonly JsonSerializerOptions Options = new()
+    private static readonly JsonSerializerOptions JsonOptions = new()
     {
         Converters =
         {
@@ -23,7 +23,7 @@ internal static class MessageFormatter
 
     /// <summary>The line.</summary>
     public static string Format(RingMessage message) =>
-        $"{message.GetType().Name} {JsonSerializer.Serialize<object>(message, Options).Replace("\"", "", StringComparison.Ordinal)}";
+        $"{message.GetType().Name} {JsonSerializer.Serialize<object>(message, JsonOptions).Replace("\"", "", StringComparison.Ordinal)}";
 
     private sealed class CompactStringConverter<T>(Func<T, string> format) : JsonConverter<T>
     {

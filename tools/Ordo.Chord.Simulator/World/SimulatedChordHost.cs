@@ -14,7 +14,7 @@ internal sealed class SimulatedChordHost(ChordSimulationWorld world, int number,
     private readonly Queue<Envelope> _bufferedMessages = new();
 
     /// <summary>Its number in the world, from 0.</summary>
-    public int Number { get; } = number;
+    public int Index { get; } = number;
 
     /// <summary>Where it is reached.</summary>
     public string Address { get; } = address;

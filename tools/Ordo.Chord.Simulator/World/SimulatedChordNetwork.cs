@@ -33,7 +33,7 @@ internal sealed class SimulatedChordNetwork(ChordSimulationWorld world, NetworkP
     public long UndeliverableCount { get; private set; }
 
     /// <summary>Called with each message that is sent, for those who count or read them.</summary>
-    public Action<Envelope>? OnSent { get; set; }
+    public Action<Envelope>? OnMessageSent { get; set; }
 
     /// <summary>Whether messages pass between two hosts.</summary>
     public static bool CanCommunicate(SimulatedChordHost from, SimulatedChordHost to) =>
@@ -43,7 +43,7 @@ internal sealed class SimulatedChordNetwork(ChordSimulationWorld world, NetworkP
     public void Send(SimulatedChordHost from, in Envelope envelope)
     {
         SentCount++;
-        OnSent?.Invoke(envelope);
+        OnMessageSent?.Invoke(envelope);
         if (!world.TryFindHost(envelope.To.Address, out var to))
         {
             UndeliverableCount++;
@@ -92,7 +92,7 @@ internal sealed class SimulatedChordNetwork(ChordSimulationWorld world, NetworkP
         {
             ref var last = ref System.Runtime.InteropServices.CollectionsMarshal.GetValueRefOrAddDefault(
                 _lastArrivalTimeByLink,
-                (from.Number * LinkKeyMultiplier) + to.Number,
+                (from.Index * LinkKeyMultiplier) + to.Index,
                 out _
             );
             arrivesAt = new Instant(last = Math.Max(last, arrivesAt.Microseconds));

@@ -8,7 +8,7 @@ internal sealed class SimulatedRegistry(ChordSimulationWorld world)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan DeregistrationDelay = TimeSpan.FromSeconds(3);
-    private static readonly HashSet<string> ClassicAddresses = [];
+    private static readonly HashSet<string> LegacyAddresses = [];
 
     private readonly List<SimulatedChordNode> _registeredNodes = [];
 
@@ -76,7 +76,7 @@ internal sealed class SimulatedRegistry(ChordSimulationWorld world)
                             now,
                             node == NodeWithUnreachablePeers ? null : predecessor,
                             node == NodeWithUnreachablePeers ? [] : others,
-                            ClassicAddresses,
+                            LegacyAddresses,
                             node == NodeWithUnreachablePeers ? others : []
                         )
                 );

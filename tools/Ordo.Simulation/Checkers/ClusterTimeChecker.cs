@@ -23,7 +23,7 @@ internal sealed class ClusterTimeChecker(int memberCount, bool isRestored = fals
     private Instant _faultsEndAt = Instant.DistantFuture;
 
     /// <summary>A command took effect, and the cluster had an age by then.</summary>
-    public void OnApplied(Instant now, long clusterTimeMs)
+    public void OnCommandApplied(Instant now, long clusterTimeMs)
     {
         _lastSample = (now, clusterTimeMs);
         _firstSample ??= (isRestored ? default : now, clusterTimeMs);

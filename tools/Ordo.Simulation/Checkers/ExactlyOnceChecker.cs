@@ -10,7 +10,7 @@ namespace Ordo.Simulation;
 internal sealed class ExactlyOnceChecker
 {
     private readonly Dictionary<(MemberId Member, ulong Incarnation), ulong> _lastCommandNumbers = [];
-    private readonly Dictionary<(string Name, string Key), CommandExecution> _executionsByKey = [];
+    private readonly Dictionary<(string Name, string Key), CommandExecution> _executionsByIdempotencyKey = [];
     private readonly Dictionary<(ulong Session, ulong Number), CommandExecution> _executionsBySessionRequest = [];
     private readonly Dictionary<
         (MemberId Member, ulong Incarnation, string Name, int Count),
@@ -36,8 +36,8 @@ internal sealed class ExactlyOnceChecker
         command switch
         {
             NextIdsCommand { IdempotencyKey: { } key } next => (next.Name, key),
-            IssueNumbersCommand { IdempotencyKey: { } key } issue => (issue.Name, key),
-            PublishCommand { IdempotencyKey: { } key } publish => ("/" + publish.Topic, key),
+            IssueNumbersCommand { IdempotencyKey: { } key } issue => (issue.RegisterName, key),
+            PublishCommand { IdempotencyKey: { } key } publish => ("/" + publish.TopicName, key),
             _ => null,
         };
 
@@ -57,17 +57,17 @@ internal sealed class ExactlyOnceChecker
     }
 
     /// <summary>A command took effect.</summary>
-    public void OnApplied(CommandExecution execution)
+    public void OnCommandApplied(CommandExecution execution)
     {
         CheckCommandNumberIsConsecutive(execution);
         var envelope = execution.Envelope;
-        if (envelope.Session is { } session)
+        if (envelope.SessionRequestId is { } session)
         {
             OnAppliedInSession(session, execution);
         }
         else if (GetIdempotencyKey(envelope.Command) is { } key)
         {
-            OnAppliedWithKey(key, execution);
+            OnAppliedWithIdempotencyKey(key, execution);
         }
         else if (envelope.Command is NextIdsCommand plain && execution.IssuesNewIds)
         {
@@ -78,7 +78,7 @@ internal sealed class ExactlyOnceChecker
     /// <summary>A keyed request is answered: gives the execution that it must be the answer of.</summary>
     public CommandExecution CheckResponse(string name, string key, in CommandResult result)
     {
-        var original = _executionsByKey.GetValueOrDefault((name, key))
+        var original = _executionsByIdempotencyKey.GetValueOrDefault((name, key))
             ?? throw CreateViolation($"key {key} of {name} was answered and never took effect");
         return CheckSameResult(original, result, $"key {key} of {name}");
     }
@@ -95,7 +95,7 @@ internal sealed class ExactlyOnceChecker
     /// <summary>A request under a key that was used for something else is refused.</summary>
     public void CheckKeyReuseRejection(string name, string key)
     {
-        if (!_executionsByKey.ContainsKey((name, key)))
+        if (!_executionsByIdempotencyKey.ContainsKey((name, key)))
         {
             throw CreateViolation($"key {key} of {name} was refused as used for another request, but was never used");
         }
@@ -117,7 +117,7 @@ internal sealed class ExactlyOnceChecker
     /// <summary>Every attempt of a keyed request was refused as not done.</summary>
     public void CheckNeverApplied(string name, string key)
     {
-        if (_executionsByKey.ContainsKey((name, key)))
+        if (_executionsByIdempotencyKey.ContainsKey((name, key)))
         {
             throw CreateViolation($"key {key} of {name} was refused as not done each time, and took effect");
         }
@@ -150,13 +150,16 @@ internal sealed class ExactlyOnceChecker
             ? original
             : throw CreateViolation($"{description} was answered {response}, but it got {original.Result}");
 
-    private void OnAppliedWithKey((string Name, string Key) key, CommandExecution execution)
+    private void OnAppliedWithIdempotencyKey((string Name, string Key) key, CommandExecution execution)
     {
         var result = execution.Result;
-        if (result is { Status: CommandStatus.Ok, IsReplayed: false } && !_executionsByKey.TryAdd(key, execution))
+        if (
+            result is { Status: CommandStatus.Ok, IsReplayed: false }
+            && !_executionsByIdempotencyKey.TryAdd(key, execution)
+        )
         {
             throw CreateViolation(
-                $"key {key.Key} of {key.Name} took effect at position {_executionsByKey[key].Position} and again at {execution.Position}"
+                $"key {key.Key} of {key.Name} took effect at position {_executionsByIdempotencyKey[key].Position} and again at {execution.Position}"
             );
         }
 

@@ -17,7 +17,7 @@ internal sealed class FeatureLevelChecker
     public void SetSupportedLevel(MemberId member, int level) => _supportedLevels[member] = level;
 
     /// <summary>A command took effect while these were the members.</summary>
-    public void OnApplied(CommandExecution execution, IReadOnlyList<MemberId> members)
+    public void OnCommandApplied(CommandExecution execution, IReadOnlyList<MemberId> members)
     {
         if (execution.Envelope.Command is RaiseFeatureLevelCommand raise)
         {

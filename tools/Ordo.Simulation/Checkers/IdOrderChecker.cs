@@ -8,22 +8,22 @@ namespace Ordo.Simulation;
 /// </summary>
 internal sealed class IdOrderChecker
 {
-    private readonly Dictionary<string, (long Last, long Step)> _sequences = [];
+    private readonly Dictionary<string, (long Last, long Step)> _lastIdAndStepBySequence = [];
     private readonly Dictionary<(string Name, long First), CommandExecution> _executionsByFirstId = [];
     private readonly HashSet<ulong> _acknowledgedPositions = [];
 
     /// <summary>A command took effect.</summary>
-    public void OnApplied(CommandExecution execution)
+    public void OnCommandApplied(CommandExecution execution)
     {
         switch (execution.Envelope.Command)
         {
             case CreateSequenceCommand create
                 when execution.Result is { Status: CommandStatus.Ok, AlreadyExisted: false, IsReplayed: false }:
-                _sequences[create.Name] = (create.Start - create.Step, create.Step);
+                _lastIdAndStepBySequence[create.Name] = (create.Start - create.Step, create.Step);
                 break;
             case RemoveSequenceCommand remove
                 when execution.Result.Status == CommandStatus.Ok && !execution.Result.IsReplayed:
-                _sequences.Remove(remove.Name);
+                _lastIdAndStepBySequence.Remove(remove.Name);
                 break;
             case NextIdsCommand next when execution.IssuesNewIds:
                 OnIdsIssued(next, execution);
@@ -35,14 +35,14 @@ internal sealed class IdOrderChecker
     public CommandExecution CheckResponse(string name, in CommandResult result)
     {
         if (
-            !_executionsByFirstId.TryGetValue((name, result.FirstValue), out var execution)
-            || execution.Result.LastValue != result.LastValue
+            !_executionsByFirstId.TryGetValue((name, result.FirstIdOrOffset), out var execution)
+            || execution.Result.LastIdOrOffset != result.LastIdOrOffset
             || execution.Result.SequenceStep != result.SequenceStep
         )
         {
             throw new InvariantViolationException(
                 nameof(IdOrderChecker),
-                $"a client was told {result.FirstValue}..{result.LastValue} of {name}, which were never given"
+                $"a client was told {result.FirstIdOrOffset}..{result.LastIdOrOffset} of {name}, which were never given"
             );
         }
 
@@ -50,7 +50,7 @@ internal sealed class IdOrderChecker
         {
             throw new InvariantViolationException(
                 nameof(IdOrderChecker),
-                $"two clients were told {result.FirstValue}..{result.LastValue} of {name}"
+                $"two clients were told {result.FirstIdOrOffset}..{result.LastIdOrOffset} of {name}"
             );
         }
 
@@ -60,20 +60,20 @@ internal sealed class IdOrderChecker
     private void OnIdsIssued(NextIdsCommand next, CommandExecution execution)
     {
         var result = execution.Result;
-        var (last, step) = _sequences.GetValueOrDefault(next.Name, (0, 1)); // An unknown sequence is created by its first id.
+        var (last, step) = _lastIdAndStepBySequence.GetValueOrDefault(next.Name, (0, 1)); // An unknown sequence is created by its first id.
         if (
-            result.FirstValue != last + step
+            result.FirstIdOrOffset != last + step
             || result.SequenceStep != step
-            || result.LastValue != last + (next.Count * step)
+            || result.LastIdOrOffset != last + (next.Count * step)
         )
         {
             throw new InvariantViolationException(
                 nameof(IdOrderChecker),
-                $"{next.Name} gave {result.FirstValue}..{result.LastValue} at position {execution.Position}, {last} was the last id before"
+                $"{next.Name} gave {result.FirstIdOrOffset}..{result.LastIdOrOffset} at position {execution.Position}, {last} was the last id before"
             );
         }
 
-        _sequences[next.Name] = (result.LastValue, step);
-        _executionsByFirstId[(next.Name, result.FirstValue)] = execution;
+        _lastIdAndStepBySequence[next.Name] = (result.LastIdOrOffset, step);
+        _executionsByFirstId[(next.Name, result.FirstIdOrOffset)] = execution;
     }
 }

@@ -17,7 +17,7 @@ internal sealed class InvariantCheckers
     private readonly Func<OrdoState> _createState;
     private readonly OrdoState _referenceState;
     private readonly bool _usesLocalLog;
-    private Action<CommandExecution>? _onApplied;
+    private Action<CommandExecution>? _onCommandApplied;
 
     /// <param name="usesLocalLog">
     /// Whether the members keep the log, so that each entry must be on a majority of their disks.
@@ -25,48 +25,48 @@ internal sealed class InvariantCheckers
     /// <param name="restored">What the cluster starts with, if it is restored from a backup.</param>
     public InvariantCheckers(IReadOnlyList<MemberId> members, bool usesLocalLog, RestoredClusterState? restored = null)
     {
-        _createState = () => restored?.State.LoadState() ?? new OrdoState();
+        _createState = () => restored?.Backup.LoadState() ?? new OrdoState();
         _referenceState = _createState();
-        StateConsistency = new StateConsistencyChecker(_referenceState.Position);
+        StateConsistencyChecker = new StateConsistencyChecker(_referenceState.Position);
         _usesLocalLog = usesLocalLog;
-        Durability = new DurabilityChecker();
+        DurabilityChecker = new DurabilityChecker();
         MembershipChangeChecker = new MembershipChangeChecker(
             restored?.Configuration.Membership ?? new Membership(members)
         );
         ClusterTimeChecker = new ClusterTimeChecker(members.Count, isRestored: restored is not null);
         TopicReadChecker = new TopicReadChecker(TopicOffsetChecker);
         ReplicaStateChecker = new ReplicaStateChecker(TopicOffsetChecker);
-        StateConsistency.AddReferenceHash(_referenceState.Hash);
+        StateConsistencyChecker.AddReferenceHash(_referenceState.Hash);
         if (restored is not null)
         {
             // The restored snapshot stands for the first entry of the log.
-            StateMachineSafety.OnEntryApplied(
+            StateMachineSafetyChecker.OnEntryApplied(
                 members[0],
                 new RaftEntry(new LogIndex(1), new Term(1), EntryKind.NoOp, default)
             );
         }
     }
 
-    public ElectionSafetyChecker ElectionSafety { get; } = new();
+    public ElectionSafetyChecker ElectionSafetyChecker { get; } = new();
 
-    public LogMatchingChecker LogMatching { get; } = new();
+    public LogMatchingChecker LogMatchingChecker { get; } = new();
 
-    public StateMachineSafetyChecker StateMachineSafety { get; } = new();
+    public StateMachineSafetyChecker StateMachineSafetyChecker { get; } = new();
 
-    public DurabilityChecker Durability { get; }
+    public DurabilityChecker DurabilityChecker { get; }
 
     public MembershipChangeChecker MembershipChangeChecker { get; }
 
-    public StateConsistencyChecker StateConsistency { get; }
+    public StateConsistencyChecker StateConsistencyChecker { get; }
 
     /// <summary>Null unless the run has generated commands.</summary>
-    public SnapshotEquivalenceChecker? SnapshotEquivalence { get; private set; }
+    public SnapshotEquivalenceChecker? SnapshotEquivalenceChecker { get; private set; }
 
-    public IdOrderChecker IdOrder { get; } = new();
+    public IdOrderChecker IdOrderChecker { get; } = new();
 
-    public ExactlyOnceChecker ExactlyOnce { get; } = new();
+    public ExactlyOnceChecker ExactlyOnceChecker { get; } = new();
 
-    public LinearizabilityChecker Linearizability { get; } = new();
+    public LinearizabilityChecker LinearizabilityChecker { get; } = new();
 
     public ReadValueChecker ReadValueChecker { get; } = new();
 
@@ -74,7 +74,7 @@ internal sealed class InvariantCheckers
 
     public TopicReadChecker TopicReadChecker { get; }
 
-    public RetentionChecker Retention { get; } = new();
+    public RetentionChecker RetentionChecker { get; } = new();
 
     public ReplicaStateChecker ReplicaStateChecker { get; }
 
@@ -84,7 +84,7 @@ internal sealed class InvariantCheckers
 
     public ClusterTimeChecker ClusterTimeChecker { get; }
 
-    public LivenessChecker Liveness { get; } = new();
+    public LivenessChecker LivenessChecker { get; } = new();
 
     /// <summary>How many commands were executed.</summary>
     public ulong ReferenceStatePosition => _referenceState.Position;
@@ -96,14 +96,14 @@ internal sealed class InvariantCheckers
         Action<CommandExecution>? observer
     )
     {
-        SnapshotEquivalence = new SnapshotEquivalenceChecker(_createState, random, SnapshotReloadChance);
-        _onApplied = numbers.OnApplied + observer;
+        SnapshotEquivalenceChecker = new SnapshotEquivalenceChecker(_createState, random, SnapshotReloadChance);
+        _onCommandApplied = numbers.OnCommandApplied + observer;
     }
 
     /// <summary>A member delivers an entry.</summary>
     public void OnEntryApplied(MemberId member, in RaftEntry entry, Instant now)
     {
-        if (!StateMachineSafety.OnEntryApplied(member, entry))
+        if (!StateMachineSafetyChecker.OnEntryApplied(member, entry))
         {
             return;
         }
@@ -111,7 +111,7 @@ internal sealed class InvariantCheckers
         MembershipChangeChecker.OnCommitted(member, entry);
         if (_usesLocalLog)
         {
-            Durability.OnCommitted(member, entry.Index, entry.Term, MembershipChangeChecker.PossibleMemberships);
+            DurabilityChecker.OnCommitted(member, entry.Index, entry.Term, MembershipChangeChecker.PossibleMemberships);
         }
 
         if (entry.Kind == EntryKind.ConfigurationChange)
@@ -122,8 +122,8 @@ internal sealed class InvariantCheckers
                 Membership.Read(entry.Command.Span).AllMembers
             );
             _referenceState.ApplyClusterConfiguration(entry.Command.Span);
-            SnapshotEquivalence?.OnMembersChanged(entry.Command.Span);
-            StateConsistency.AddReferenceHash(_referenceState.Hash);
+            SnapshotEquivalenceChecker?.OnMembersChanged(entry.Command.Span);
+            StateConsistencyChecker.AddReferenceHash(_referenceState.Hash);
         }
 
         if (entry.Kind == EntryKind.Command)
@@ -144,26 +144,26 @@ internal sealed class InvariantCheckers
             return;
         }
 
-        StateConsistency.AddReferenceHash(_referenceState.Hash);
-        ClusterTimeChecker.OnApplied(now, _referenceState.TimeMs);
+        StateConsistencyChecker.AddReferenceHash(_referenceState.Hash);
+        ClusterTimeChecker.OnCommandApplied(now, _referenceState.ClusterTimeMs);
         CommandCodec.TryRead(entry.Command.Span, out var envelope);
         var execution = new CommandExecution(_referenceState.Position, envelope!, applied.Result);
-        SnapshotEquivalence?.OnApplied(entry.Command.Span, execution, _referenceState.Hash);
-        _onApplied?.Invoke(execution);
-        if (CommandGenerator.IsGenerated(execution.Envelope.Command))
+        SnapshotEquivalenceChecker?.OnCommandApplied(entry.Command.Span, execution, _referenceState.Hash);
+        _onCommandApplied?.Invoke(execution);
+        if (CommandGenerator.TargetsGeneratedName(execution.Envelope.Command))
         {
-            ExactlyOnce.CheckCommandNumberIsConsecutive(execution); // The checkers below model only what the other clients do.
+            ExactlyOnceChecker.CheckCommandNumberIsConsecutive(execution); // The checkers below model only what the other clients do.
             return;
         }
 
-        IdOrder.OnApplied(execution);
-        ExactlyOnce.OnApplied(execution);
-        RegisterNumberChecker.OnApplied(execution);
-        FeatureLevelChecker.OnApplied(execution, MembershipChangeChecker.CommittedMembership.AllMembers);
-        TopicOffsetChecker.OnApplied(execution);
+        IdOrderChecker.OnCommandApplied(execution);
+        ExactlyOnceChecker.OnCommandApplied(execution);
+        RegisterNumberChecker.OnCommandApplied(execution);
+        FeatureLevelChecker.OnCommandApplied(execution, MembershipChangeChecker.CommittedMembership.AllMembers);
+        TopicOffsetChecker.OnCommandApplied(execution);
         if (GetTopicName(execution.Envelope.Command) is { } name && _referenceState.Topics.Find(name) is { } topic)
         {
-            Retention.OnApplied(execution, topic);
+            RetentionChecker.OnCommandApplied(execution, topic);
         }
 
         RecordSequenceValue(execution);
@@ -172,9 +172,9 @@ internal sealed class InvariantCheckers
     private static string? GetTopicName(Command command) =>
         command switch
         {
-            PublishCommand publish => publish.Topic,
-            SetTopicCommand set => set.Topic,
-            SealCheckpointCommand seal => seal.Topic,
+            PublishCommand publish => publish.TopicName,
+            SetTopicCommand set => set.TopicName,
+            SealCheckpointCommand seal => seal.TopicName,
             _ => null,
         };
 

@@ -11,7 +11,7 @@ internal sealed class LinearizabilityChecker
     /// The highest position that some client has been answered from: what a request that begins now may not fall
     /// behind.
     /// </summary>
-    public ulong AcknowledgedPosition { get; private set; }
+    public ulong HighestAcknowledgedPosition { get; private set; }
 
     /// <summary>
     /// A command that began when <paramref name="startPosition"/> was answered is answered from its execution at a position.
@@ -26,7 +26,7 @@ internal sealed class LinearizabilityChecker
             );
         }
 
-        AcknowledgedPosition = Math.Max(AcknowledgedPosition, position);
+        HighestAcknowledgedPosition = Math.Max(HighestAcknowledgedPosition, position);
     }
 
     /// <summary>
@@ -42,6 +42,6 @@ internal sealed class LinearizabilityChecker
             );
         }
 
-        AcknowledgedPosition = Math.Max(AcknowledgedPosition, position);
+        HighestAcknowledgedPosition = Math.Max(HighestAcknowledgedPosition, position);
     }
 }

@@ -9,7 +9,8 @@ namespace Ordo.Simulation;
 /// </summary>
 internal sealed class LogMatchingChecker
 {
-    private readonly Dictionary<(LogIndex Index, Term Term), (Term PreviousTerm, ulong ContentHash)> _entries = [];
+    private readonly Dictionary<(LogIndex Index, Term Term), (Term PreviousTerm, ulong ContentHash)> _observedEntries =
+    [];
 
     /// <summary>A member's log holds an entry.</summary>
     /// <param name="member">The member.</param>
@@ -19,8 +20,8 @@ internal sealed class LogMatchingChecker
     {
         var contentHash = Hash64.Compute(entry.Command.Span, (ulong)entry.Kind);
         if (
-            !_entries.TryAdd((entry.Index, entry.Term), (previousTerm, contentHash))
-            && _entries[(entry.Index, entry.Term)] != (previousTerm, contentHash)
+            !_observedEntries.TryAdd((entry.Index, entry.Term), (previousTerm, contentHash))
+            && _observedEntries[(entry.Index, entry.Term)] != (previousTerm, contentHash)
         )
         {
             throw new InvariantViolationException(

@@ -12,10 +12,10 @@ internal sealed class NumberUniquenessChecker
     private readonly Dictionary<CounterKey, (long Last, ulong Position)> _lastIssuedByCounter = [];
     private readonly HashSet<CounterKey> _closedPeriods = [];
     private readonly HashSet<CounterKey> _countersInBackup = [];
-    private readonly HashSet<string> _namesInBackup = [];
+    private readonly HashSet<string> _sequenceNamesInBackup = [];
 
     /// <summary>Whether no number was issued between the latest backup and the loss of its cluster.</summary>
-    public bool IsBackupComplete { get; private set; } = true;
+    public bool BackupCoversAllIssuedNumbers { get; private set; } = true;
 
     /// <summary>The largest distance that a plain sequence of the latest backup moved after that backup.</summary>
     public long MaxIdsIssuedAfterBackup { get; private set; }
@@ -27,7 +27,7 @@ internal sealed class NumberUniquenessChecker
     /// <summary>Whether a last number was stated for every sequence in use that the backup does not know.</summary>
     public bool CoversSequencesCreatedAfterBackup(OrdoState state) =>
         _lastIssuedByCounter
-            .Keys.Where(counter => !_namesInBackup.Contains(counter.Name))
+            .Keys.Where(counter => !_sequenceNamesInBackup.Contains(counter.Name))
             .GroupBy(counter => counter.Name)
             .All(counters => counters.Any(counter => CoversLastIssuedNumber(state, counter)));
 
@@ -38,7 +38,7 @@ internal sealed class NumberUniquenessChecker
             .All(counter => CoversLastIssuedNumber(state, counter));
 
     /// <summary>A command took effect.</summary>
-    public void OnApplied(CommandExecution execution)
+    public void OnCommandApplied(CommandExecution execution)
     {
         if (execution.Result is not { Status: CommandStatus.Ok, IsReplayed: false })
         {
@@ -50,14 +50,14 @@ internal sealed class NumberUniquenessChecker
             case NextIdsCommand next when IsPermanentSequence(next.Name):
                 OnIssued(new CounterKey(next.Name, default), execution);
                 break;
-            case IssueNumbersCommand issue when IsPermanentSequence(issue.Name):
-                OnIssued(new CounterKey(issue.Name, issue.Date), execution);
+            case IssueNumbersCommand issue when IsPermanentSequence(issue.RegisterName):
+                OnIssued(new CounterKey(issue.RegisterName, issue.DocumentDate), execution);
                 break;
-            case ClosePeriodCommand { IsClosed: true } close when IsPermanentSequence(close.Name):
-                _closedPeriods.Add(CounterKey.ForPeriod(close.Name, close.Period));
+            case ClosePeriodCommand { IsClosed: true } close when IsPermanentSequence(close.RegisterName):
+                _closedPeriods.Add(CounterKey.ForPeriod(close.RegisterName, close.PeriodName));
                 break;
-            case ClosePeriodCommand reopen when IsPermanentSequence(reopen.Name):
-                _closedPeriods.Remove(CounterKey.ForPeriod(reopen.Name, reopen.Period));
+            case ClosePeriodCommand reopen when IsPermanentSequence(reopen.RegisterName):
+                _closedPeriods.Remove(CounterKey.ForPeriod(reopen.RegisterName, reopen.PeriodName));
                 break;
         }
     }
@@ -67,7 +67,7 @@ internal sealed class NumberUniquenessChecker
     {
         _closedPeriods.Clear();
         _countersInBackup.Clear();
-        _namesInBackup.Clear();
+        _sequenceNamesInBackup.Clear();
         MaxIdsIssuedAfterBackup = 0;
         foreach (
             var sequence in backup
@@ -75,7 +75,7 @@ internal sealed class NumberUniquenessChecker
                 .Where(sequence => IsPermanentSequence(sequence.Name))
         )
         {
-            _namesInBackup.Add(sequence.Name);
+            _sequenceNamesInBackup.Add(sequence.Name);
             var (last, position) = _lastIssuedByCounter.GetValueOrDefault(new CounterKey(sequence.Name, default));
             if (position > backup.Position)
             {
@@ -93,7 +93,7 @@ internal sealed class NumberUniquenessChecker
             }
         }
 
-        IsBackupComplete = _lastIssuedByCounter.Values.All(issued => issued.Position <= backup.Position);
+        BackupCoversAllIssuedNumbers = _lastIssuedByCounter.Values.All(issued => issued.Position <= backup.Position);
     }
 
     private static bool IsPermanentSequence(string name) =>
@@ -112,8 +112,9 @@ internal sealed class NumberUniquenessChecker
     private void OnIssued(CounterKey counter, CommandExecution execution)
     {
         var result = execution.Result;
-        var number = $"{result.NumberTemplate?.Format(result.FirstValue) ?? $"{result.FirstValue}"} of {counter.Name}";
-        if (_lastIssuedByCounter.TryGetValue(counter, out var earlier) && result.FirstValue <= earlier.Last)
+        var number =
+            $"{result.NumberTemplate?.Format(result.FirstIdOrOffset) ?? $"{result.FirstIdOrOffset}"} of {counter.Name}";
+        if (_lastIssuedByCounter.TryGetValue(counter, out var earlier) && result.FirstIdOrOffset <= earlier.Last)
         {
             throw new InvariantViolationException(
                 nameof(NumberUniquenessChecker),
@@ -129,7 +130,7 @@ internal sealed class NumberUniquenessChecker
             );
         }
 
-        _lastIssuedByCounter[counter] = (result.LastValue, execution.Position);
+        _lastIssuedByCounter[counter] = (result.LastIdOrOffset, execution.Position);
     }
 
     /// <summary>A plain sequence, or one daily period of a register.</summary>

@@ -6,15 +6,15 @@ namespace Ordo.Simulation;
 /// </summary>
 internal sealed class ReadValueChecker
 {
-    private readonly Dictionary<string, List<(ulong Position, long? Last)>> _history = [];
+    private readonly Dictionary<string, List<(ulong Position, long? Last)>> _valueHistoryBySequence = [];
     private readonly Dictionary<string, ulong> _lastLocalReadPositions = [];
 
     /// <summary>A sequence has another last id from a position on; null when it was removed.</summary>
     public void OnValueChanged(string name, ulong position, long? last)
     {
-        if (!_history.TryGetValue(name, out var values))
+        if (!_valueHistoryBySequence.TryGetValue(name, out var values))
         {
-            _history[name] = values = [];
+            _valueHistoryBySequence[name] = values = [];
         }
 
         values.Add((position, last));
@@ -49,7 +49,7 @@ internal sealed class ReadValueChecker
 
     private long? GetValueAt(string name, ulong position)
     {
-        if (!_history.TryGetValue(name, out var values))
+        if (!_valueHistoryBySequence.TryGetValue(name, out var values))
         {
             return null;
         }

@@ -8,21 +8,21 @@ namespace Ordo.Simulation;
 /// </summary>
 internal sealed class RegisterNumberChecker
 {
-    private readonly Dictionary<string, bool> _issuedNumbers = []; // By their texts; whether they are void.
+    private readonly Dictionary<string, bool> _isVoidByIssuedNumber = []; // By their texts; whether they are void.
     private readonly Dictionary<int, (long Last, DateOnly Date)> _lastNumberByYear = [];
     private readonly HashSet<string> _closedPeriods = [];
-    private readonly Dictionary<string, bool> _archivedNumbers = [];
+    private readonly Dictionary<string, bool> _isVoidByArchivedNumber = [];
 
     /// <summary>A command took effect.</summary>
-    public void OnApplied(CommandExecution execution)
+    public void OnCommandApplied(CommandExecution execution)
     {
         var result = execution.Result;
         switch (execution.Envelope.Command)
         {
             case IssueNumbersCommand when result is { Status: CommandStatus.Ok, IsReplayed: true }:
-                for (var id = result.FirstValue; id <= result.LastValue; id++)
+                for (var id = result.FirstIdOrOffset; id <= result.LastIdOrOffset; id++)
                 {
-                    if (_issuedNumbers.GetValueOrDefault(result.NumberTemplate!.Format(id)))
+                    if (_isVoidByIssuedNumber.GetValueOrDefault(result.NumberTemplate!.Format(id)))
                     {
                         throw CreateViolation($"{result.NumberTemplate.Format(id)} is void and was given again");
                     }
@@ -33,18 +33,18 @@ internal sealed class RegisterNumberChecker
                 OnNumbersIssued(issue, result, execution.Position);
                 break;
             case VoidNumberCommand when result.Status == CommandStatus.Ok:
-                var number = result.NumberTemplate!.Format(result.FirstValue);
-                if (!_issuedNumbers.TryGetValue(number, out var isVoid) || isVoid)
+                var number = result.NumberTemplate!.Format(result.FirstIdOrOffset);
+                if (!_isVoidByIssuedNumber.TryGetValue(number, out var isVoid) || isVoid)
                 {
                     throw CreateViolation(
                         $"{number} was voided, and {(isVoid ? "was void already" : "was never given")}"
                     );
                 }
 
-                _issuedNumbers[number] = true;
+                _isVoidByIssuedNumber[number] = true;
                 break;
             case ClosePeriodCommand close when result.Status == CommandStatus.Ok:
-                _ = close.IsClosed ? _closedPeriods.Add(close.Period) : _closedPeriods.Remove(close.Period);
+                _ = close.IsClosed ? _closedPeriods.Add(close.PeriodName) : _closedPeriods.Remove(close.PeriodName);
                 break;
         }
     }
@@ -54,8 +54,8 @@ internal sealed class RegisterNumberChecker
     {
         foreach (var number in numbers)
         {
-            _archivedNumbers[number.FormattedNumber] =
-                number.VoidReason is not null || _archivedNumbers.GetValueOrDefault(number.FormattedNumber);
+            _isVoidByArchivedNumber[number.FormattedNumber] =
+                number.VoidReason is not null || _isVoidByArchivedNumber.GetValueOrDefault(number.FormattedNumber);
         }
     }
 
@@ -63,12 +63,12 @@ internal sealed class RegisterNumberChecker
     public void CheckFinalState(IReadOnlyList<IssuedNumberDescription> numbers)
     {
         var retained = numbers.ToDictionary(number => number.FormattedNumber, number => number.VoidReason is not null);
-        foreach (var (number, isVoid) in _issuedNumbers)
+        foreach (var (number, isVoid) in _isVoidByIssuedNumber)
         {
             if (
                 retained.TryGetValue(number, out var isRecordedAsVoid)
                     ? isRecordedAsVoid != isVoid
-                    : !_archivedNumbers.TryGetValue(number, out isRecordedAsVoid) || isRecordedAsVoid != isVoid
+                    : !_isVoidByArchivedNumber.TryGetValue(number, out isRecordedAsVoid) || isRecordedAsVoid != isVoid
             )
             {
                 throw CreateViolation(
@@ -77,7 +77,7 @@ internal sealed class RegisterNumberChecker
             }
         }
 
-        if (retained.Keys.Except(_issuedNumbers.Keys).FirstOrDefault() is { } unknown)
+        if (retained.Keys.Except(_isVoidByIssuedNumber.Keys).FirstOrDefault() is { } unknown)
         {
             throw CreateViolation($"{unknown} is in the register and was never given");
         }
@@ -85,26 +85,26 @@ internal sealed class RegisterNumberChecker
 
     private void OnNumbersIssued(IssueNumbersCommand issue, in CommandResult result, ulong position)
     {
-        var date = result.NumberTemplate!.Date;
+        var date = result.NumberTemplate!.DocumentDate;
         var (last, lastDate) = _lastNumberByYear.GetValueOrDefault(date.Year);
         if (
-            date.Year != issue.Date.Year
-            || date < issue.Date
+            date.Year != issue.DocumentDate.Year
+            || date < issue.DocumentDate
             || date < lastDate
-            || result.FirstValue != last + 1
-            || result.LastValue != last + issue.Count
+            || result.FirstIdOrOffset != last + 1
+            || result.LastIdOrOffset != last + issue.Count
             || _closedPeriods.Contains($"{date.Year}")
         )
         {
             throw CreateViolation(
-                $"{issue} got {result.FirstValue}..{result.LastValue} dated {date:O} at position {position}; {last} of {lastDate:O} was the last number of that year before"
+                $"{issue} got {result.FirstIdOrOffset}..{result.LastIdOrOffset} dated {date:O} at position {position}; {last} of {lastDate:O} was the last number of that year before"
             );
         }
 
-        _lastNumberByYear[date.Year] = (result.LastValue, date);
-        for (var id = result.FirstValue; id <= result.LastValue; id++)
+        _lastNumberByYear[date.Year] = (result.LastIdOrOffset, date);
+        for (var id = result.FirstIdOrOffset; id <= result.LastIdOrOffset; id++)
         {
-            if (!_issuedNumbers.TryAdd(result.NumberTemplate.Format(id), false))
+            if (!_isVoidByIssuedNumber.TryAdd(result.NumberTemplate.Format(id), false))
             {
                 throw CreateViolation($"{result.NumberTemplate.Format(id)} was given twice");
             }

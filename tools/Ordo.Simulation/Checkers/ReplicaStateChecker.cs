@@ -8,7 +8,7 @@ internal sealed class ReplicaStateChecker(TopicOffsetChecker offsets)
     private readonly Dictionary<ulong, List<ulong>> _stateHashesByTopic = [];
 
     /// <summary>A replica has applied everything up to an offset, or loaded a checkpoint that says so.</summary>
-    public void CheckState(ulong topicId, long offset, ulong state)
+    public void CheckStateHash(ulong topicId, long offset, ulong state)
     {
         if (!_stateHashesByTopic.TryGetValue(topicId, out var states))
         {

@@ -9,29 +9,29 @@ namespace Ordo.Simulation;
 /// <remarks>So whoever loads a checkpoint finds all messages behind it.</remarks>
 internal sealed class RetentionChecker
 {
-    private readonly HashSet<ulong> _topicsWithRetention = [];
-    private readonly Dictionary<ulong, (long Older, long Newer)> _checkpoints = [];
+    private readonly HashSet<ulong> _topicIdsWithRetention = [];
+    private readonly Dictionary<ulong, (long Older, long Newer)> _checkpointOffsetsByTopic = [];
 
     /// <summary>A command on a topic took effect, which then stands like this.</summary>
-    public void OnApplied(CommandExecution execution, TopicDescription topic)
+    public void OnCommandApplied(CommandExecution execution, TopicDescription topic)
     {
         if (
             execution.Envelope.Command is SealCheckpointCommand seal
             && execution.Result is { Status: CommandStatus.Ok, IsReplayed: false }
         )
         {
-            var newer = _checkpoints.GetValueOrDefault(topic.Id).Newer;
-            _checkpoints[topic.Id] = (newer == 0 ? seal.Offset : newer, seal.Offset);
+            var newer = _checkpointOffsetsByTopic.GetValueOrDefault(topic.Id).Newer;
+            _checkpointOffsetsByTopic[topic.Id] = (newer == 0 ? seal.Offset : newer, seal.Offset);
         }
 
         if (topic.Retention != default)
         {
-            _topicsWithRetention.Add(topic.Id);
+            _topicIdsWithRetention.Add(topic.Id);
         }
 
         var maxTrimmableOffset =
-            _checkpoints.TryGetValue(topic.Id, out var checkpoints) ? checkpoints.Older
-            : _topicsWithRetention.Contains(topic.Id) ? topic.LastOffset
+            _checkpointOffsetsByTopic.TryGetValue(topic.Id, out var checkpoints) ? checkpoints.Older
+            : _topicIdsWithRetention.Contains(topic.Id) ? topic.LastOffset
             : 0;
         if (topic.FirstOffset - 1 > maxTrimmableOffset)
         {

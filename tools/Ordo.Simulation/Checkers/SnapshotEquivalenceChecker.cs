@@ -20,11 +20,11 @@ internal sealed class SnapshotEquivalenceChecker(Func<OrdoState> createState, Se
     public OrdoState NeverReloadedState { get; } = createState();
 
     /// <summary>The reference state has applied a command with this result, and now has this hash.</summary>
-    public void OnApplied(ReadOnlySpan<byte> bytes, CommandExecution execution, StateHash hash)
+    public void OnCommandApplied(ReadOnlySpan<byte> bytes, CommandExecution execution, StateHash hash)
     {
         ApplyAndCompare(NeverReloadedState, bytes, execution, hash, "that has been read");
         ApplyAndCompare(_reloadedState, bytes, execution, hash, "that was loaded from a snapshot");
-        if (!CommandGenerator.IsGenerated(execution.Envelope.Command))
+        if (!CommandGenerator.TargetsGeneratedName(execution.Envelope.Command))
         {
             return;
         }

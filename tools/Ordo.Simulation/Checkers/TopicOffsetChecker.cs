@@ -13,7 +13,7 @@ internal sealed class TopicOffsetChecker
 {
     private readonly Dictionary<string, List<string>> _messagesByTopicName = [];
     private readonly Dictionary<ulong, List<string>> _messagesByTopicId = [];
-    private readonly Dictionary<ulong, ulong> _creationPositions = [];
+    private readonly Dictionary<ulong, ulong> _creationPositionsByTopicId = [];
     private readonly Dictionary<string, CommandExecution> _executionsByMessage = [];
 
     public static string DecodeText(ReadOnlyMemory<byte> data) => Encoding.ASCII.GetString(data.Span);
@@ -25,10 +25,10 @@ internal sealed class TopicOffsetChecker
             : null;
 
     /// <summary>The log position at which a topic was created, or 0. The IDs themselves have no order.</summary>
-    public ulong GetCreationPosition(ulong topicId) => _creationPositions.GetValueOrDefault(topicId);
+    public ulong GetCreationPosition(ulong topicId) => _creationPositionsByTopicId.GetValueOrDefault(topicId);
 
     /// <summary>A command took effect.</summary>
-    public void OnApplied(CommandExecution execution)
+    public void OnCommandApplied(CommandExecution execution)
     {
         if (execution.Result is not { Status: CommandStatus.Ok, IsReplayed: false })
         {
@@ -38,14 +38,15 @@ internal sealed class TopicOffsetChecker
         switch (execution.Envelope.Command)
         {
             case SetTopicCommand set when !execution.Result.AlreadyExisted:
-                OnTopicCreated(set.Topic, execution);
+                OnTopicCreated(set.TopicName, execution);
                 break;
             case RemoveTopicCommand remove:
-                _messagesByTopicName.Remove(remove.Topic);
+                _messagesByTopicName.Remove(remove.TopicName);
                 break;
             case PublishCommand publish:
                 OnPublished(
-                    _messagesByTopicName.GetValueOrDefault(publish.Topic) ?? OnTopicCreated(publish.Topic, execution),
+                    _messagesByTopicName.GetValueOrDefault(publish.TopicName)
+                        ?? OnTopicCreated(publish.TopicName, execution),
                     publish,
                     execution
                 );
@@ -59,11 +60,11 @@ internal sealed class TopicOffsetChecker
         var execution = _executionsByMessage.GetValueOrDefault(DecodeText(publish.Messages[0].Data));
         return
             execution is not null
-            && execution.Result.FirstValue == result.FirstValue
-            && execution.Result.LastValue == result.LastValue
+            && execution.Result.FirstIdOrOffset == result.FirstIdOrOffset
+            && execution.Result.LastIdOrOffset == result.LastIdOrOffset
             ? execution
             : throw CreateViolation(
-                $"a client was told {result.FirstValue}..{result.LastValue} of {publish.Topic}, which its messages did not get"
+                $"a client was told {result.FirstIdOrOffset}..{result.LastIdOrOffset} of {publish.TopicName}, which its messages did not get"
             );
     }
 
@@ -73,10 +74,10 @@ internal sealed class TopicOffsetChecker
     private List<string> OnTopicCreated(string name, CommandExecution execution)
     {
         var id = TopicIds.Create(execution.Position, execution.Envelope.WallClockMs);
-        if (!_creationPositions.TryAdd(id, execution.Position))
+        if (!_creationPositionsByTopicId.TryAdd(id, execution.Position))
         {
             throw CreateViolation(
-                $"{name} got the ID of the topic that was created at position {_creationPositions[id]}"
+                $"{name} got the ID of the topic that was created at position {_creationPositionsByTopicId[id]}"
             );
         }
 
@@ -86,10 +87,13 @@ internal sealed class TopicOffsetChecker
     private void OnPublished(List<string> messages, PublishCommand publish, CommandExecution execution)
     {
         var result = execution.Result;
-        if (result.FirstValue != messages.Count + 1 || result.LastValue != messages.Count + publish.Messages.Count)
+        if (
+            result.FirstIdOrOffset != messages.Count + 1
+            || result.LastIdOrOffset != messages.Count + publish.Messages.Count
+        )
         {
             throw CreateViolation(
-                $"{publish.Topic} gave {result.FirstValue}..{result.LastValue} at position {execution.Position}, {messages.Count} was the last offset before"
+                $"{publish.TopicName} gave {result.FirstIdOrOffset}..{result.LastIdOrOffset} at position {execution.Position}, {messages.Count} was the last offset before"
             );
         }
 

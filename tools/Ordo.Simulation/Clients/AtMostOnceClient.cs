@@ -9,12 +9,12 @@ internal sealed class AtMostOnceClient(SimulationWorld world, int number) : Simu
     {
         if (ShouldPublish)
         {
-            Publish(PickPublishCommand());
+            Publish(GeneratePublishCommand());
             return;
         }
 
         var command = new NextIdsCommand(PickSequenceName(), PickIdCount());
-        SendCommand(PickHost(), command, session: null, (attempt, outcome, result) =>
+        SendCommand(PickHost(), command, sessionRequestId: null, (attempt, outcome, result) =>
         {
             OnAttemptCompleted(attempt, command, outcome, result);
             ScheduleNextRequest();
@@ -22,14 +22,14 @@ internal sealed class AtMostOnceClient(SimulationWorld world, int number) : Simu
     }
 
     private void Publish(PublishCommand command) =>
-        SendCommand(PickHost(), command, session: null, (attempt, outcome, result) =>
+        SendCommand(PickHost(), command, sessionRequestId: null, (attempt, outcome, result) =>
         {
             if (outcome == AttemptOutcome.Completed && result.Status == CommandStatus.Ok)
             {
-                World.Checkers.Linearizability.OnCommandCompleted(
+                World.Checkers.LinearizabilityChecker.OnCommandCompleted(
                     attempt.AcknowledgedPositionAtStart,
                     World.Checkers.TopicOffsetChecker.CheckResponse(command, result).Position,
-                    $"a publication to {command.Topic}"
+                    $"a publication to {command.TopicName}"
                 );
             }
 
@@ -46,17 +46,17 @@ internal sealed class AtMostOnceClient(SimulationWorld world, int number) : Simu
         var checkers = World.Checkers;
         if (outcome == AttemptOutcome.Completed)
         {
-            var execution = checkers.IdOrder.CheckResponse(command.Name, result);
-            checkers.Linearizability.OnCommandCompleted(
+            var execution = checkers.IdOrderChecker.CheckResponse(command.Name, result);
+            checkers.LinearizabilityChecker.OnCommandCompleted(
                 attempt.AcknowledgedPositionAtStart,
                 execution.Position,
-                $"{result.FirstValue}..{result.LastValue} of {command.Name}"
+                $"{result.FirstIdOrOffset}..{result.LastIdOrOffset} of {command.Name}"
             );
         }
 
         if (outcome != AttemptOutcome.Unavailable && attempt.TargetIncarnation > 0)
         {
-            checkers.ExactlyOnce.OnAtMostOnceRequestCompleted(
+            checkers.ExactlyOnceChecker.OnAtMostOnceRequestCompleted(
                 attempt.TargetHost.MemberId,
                 attempt.TargetIncarnation,
                 command,

@@ -22,7 +22,7 @@ internal sealed class CommandAttempt(
     SimulationWorld world,
     SimulatedHost target,
     Command command,
-    SessionRequestId? session,
+    SessionRequestId? sessionRequestId,
     Action<CommandAttempt, AttemptOutcome, CommandResult> onCompleted,
     Principal principal = default
 ) : RequestAttempt(world, target), ICommandCallback
@@ -44,7 +44,7 @@ internal sealed class CommandAttempt(
     }
 
     protected override MemberInput CreateMemberInput(Instant deadline) =>
-        new SubmitInput(this, command, session, deadline, principal);
+        new SubmitInput(this, command, sessionRequestId, deadline, principal);
 
     protected override void OnConnectionRefused() => ReportOutcome(AttemptOutcome.Unavailable, default);
 
@@ -61,7 +61,7 @@ internal sealed class CommandAttempt(
         counters.TopicQuotaRejections += result.Status == CommandStatus.MessageQuotaExceeded ? 1 : 0;
         counters.ResultsReplayed += result.IsReplayed ? 1 : 0;
         World.Trace.WriteLine(
-            $"#{AttemptNumber} {command} {session} at M{TargetHost.MemberId}: {outcome} {result.Status} {result.FirstValue}..{result.LastValue}"
+            $"#{AttemptId} {command} {sessionRequestId} at M{TargetHost.MemberId}: {outcome} {result.Status} {result.FirstIdOrOffset}..{result.LastIdOrOffset}"
         );
         World.Observer.CommandCompleted?.Invoke(this, outcome, result);
         onCompleted(this, outcome, result);

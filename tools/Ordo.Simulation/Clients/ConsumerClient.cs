@@ -17,23 +17,28 @@ internal sealed class ConsumerClient(SimulationWorld world, int number, string t
     {
         if (!_isTopicCreated)
         {
-            SendCommand(PickHost(), new SetTopicCommand(Topic, PickRetention()), session: null, (_, outcome, _) =>
-            {
-                _isTopicCreated = outcome == AttemptOutcome.Completed;
-                ScheduleNextRequest();
-            });
+            SendCommand(
+                PickHost(),
+                new SetTopicCommand(TopicName, PickRetention()),
+                sessionRequestId: null,
+                (_, outcome, _) =>
+                {
+                    _isTopicCreated = outcome == AttemptOutcome.Completed;
+                    ScheduleNextRequest();
+                }
+            );
         }
         else if (Random.NextBool(0.05))
         {
             ReadTopicTable(
                 topics =>
                 {
-                    var description = topics.Find(Topic);
+                    var description = topics.Find(TopicName);
                     return () =>
                         ResumeFromStoredCursor(
                             new TopicCursor(
                                 description?.Id ?? 0,
-                                description?.Consumers.GetValueOrDefault(_consumerName) ?? 0
+                                description?.NextOffsetByConsumer.GetValueOrDefault(_consumerName) ?? 0
                             )
                         );
                 },
@@ -59,8 +64,8 @@ internal sealed class ConsumerClient(SimulationWorld world, int number, string t
         _lastSentCursor = GetLaterCursor(_lastSentCursor, cursor);
         SendCommand(
             PickHost(),
-            new SetConsumerOffsetCommand(Topic, _consumerName, cursor.NextOffset, TopicId: cursor.TopicId),
-            session: null,
+            new SetConsumerOffsetCommand(TopicName, _consumerName, cursor.NextOffset, TopicId: cursor.TopicId),
+            sessionRequestId: null,
             (_, outcome, result) =>
             {
                 _lastAcknowledgedCursor =
@@ -94,7 +99,7 @@ internal sealed class ConsumerClient(SimulationWorld world, int number, string t
         {
             throw new InvariantViolationException(
                 nameof(ConsumerClient),
-                $"{_consumerName} of {Topic} confirmed {_lastAcknowledgedCursor}, sent {_lastSentCursor} last, and is to go on from {stored}"
+                $"{_consumerName} of {TopicName} confirmed {_lastAcknowledgedCursor}, sent {_lastSentCursor} last, and is to go on from {stored}"
             );
         }
 

@@ -11,7 +11,7 @@ internal sealed class DocumentNumberingClient : SimulatedClient
     public const string RegisterName = "documents";
 
     private static readonly DateOnly LastDayOfYear = new(2026, 12, 31);
-    private static readonly TimeSpan TimeUntilNewYear = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TimeFromStartToNewYear = TimeSpan.FromSeconds(30);
 
     private readonly TimeSpan _clockOffset;
     private readonly List<(IssueNumbersCommand Command, string Text)> _issuedNumbers = [];
@@ -51,7 +51,7 @@ internal sealed class DocumentNumberingClient : SimulatedClient
                 IssueNumbers(
                     _issuedNumbers[Random.Next(_issuedNumbers.Count)].Command with
                     {
-                        Date = GetLocalDate(),
+                        DocumentDate = GetLocalDate(),
                     },
                     startPosition: 0
                 );
@@ -75,14 +75,14 @@ internal sealed class DocumentNumberingClient : SimulatedClient
                         Random.NextBool(0.8) ? 1 : 3,
                         $"{ClientNumber}-{++_documentCount}"
                     ),
-                    World.Checkers.Linearizability.AcknowledgedPosition
+                    World.Checkers.LinearizabilityChecker.HighestAcknowledgedPosition
                 );
                 break;
         }
     }
 
     private DateOnly GetLocalDate() =>
-        World.EventQueue.Now - default(Primitives.Instant) + _clockOffset < TimeUntilNewYear
+        World.EventQueue.Now - default(Primitives.Instant) + _clockOffset < TimeFromStartToNewYear
             ? LastDayOfYear
             : LastDayOfYear.AddDays(1);
 
@@ -93,25 +93,29 @@ internal sealed class DocumentNumberingClient : SimulatedClient
     /// the numbers.</param>
     private void IssueNumbers(IssueNumbersCommand command, ulong startPosition)
     {
-        SendCommand(PickHost(), command, session: null, (_, outcome, result) =>
+        SendCommand(PickHost(), command, sessionRequestId: null, (_, outcome, result) =>
         {
             if (outcome != AttemptOutcome.Completed)
             {
                 RetryLater(() =>
-                    IssueNumbers(IsStopping ? command : command with { Date = GetLocalDate() }, startPosition)
+                    IssueNumbers(IsStopping ? command : command with { DocumentDate = GetLocalDate() }, startPosition)
                 );
                 return;
             }
 
             if (result.Status == CommandStatus.Ok)
             {
-                var execution = World.Checkers.ExactlyOnce.CheckResponse(RegisterName, command.IdempotencyKey!, result);
-                World.Checkers.Linearizability.OnCommandCompleted(
+                var execution = World.Checkers.ExactlyOnceChecker.CheckResponse(
+                    RegisterName,
+                    command.IdempotencyKey!,
+                    result
+                );
+                World.Checkers.LinearizabilityChecker.OnCommandCompleted(
                     startPosition,
                     execution.Position,
                     $"document {command.IdempotencyKey}"
                 );
-                _issuedNumbers.Add((command, result.NumberTemplate!.Format(result.FirstValue)));
+                _issuedNumbers.Add((command, result.NumberTemplate!.Format(result.FirstIdOrOffset)));
             }
 
             ScheduleNextRequest();
@@ -154,21 +158,21 @@ internal sealed class DocumentNumberingClient : SimulatedClient
 
     private void SendArchiveCommand(ArchiveNumbersCommand archive)
     {
-        if (archive.Position == 0)
+        if (archive.MaxLogPosition == 0)
         {
             ScheduleNextRequest(); // That member has no register yet.
             return;
         }
 
-        SendCommand(PickHost(), archive, session: null, (_, outcome, result) =>
+        SendCommand(PickHost(), archive, sessionRequestId: null, (_, outcome, result) =>
         {
-            World.Counters.NumbersArchived += outcome == AttemptOutcome.Completed ? result.LastValue : 0;
+            World.Counters.NumbersArchived += outcome == AttemptOutcome.Completed ? result.LastIdOrOffset : 0;
             ScheduleNextRequest();
         });
     }
 
     private void SendWithoutRetry(Command command, Action<CommandResult> onResult, Action? continuation = null) =>
-        SendCommand(PickHost(), command, session: null, (_, outcome, result) =>
+        SendCommand(PickHost(), command, sessionRequestId: null, (_, outcome, result) =>
         {
             if (outcome == AttemptOutcome.Completed)
             {

@@ -9,7 +9,7 @@ namespace Ordo.Simulation;
 internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : SimulatedClient(world, number)
 {
     private readonly List<Command> _completedCommands = [];
-    private int _keyCount;
+    private int _generatedKeyCount;
 
     private sealed class Request(Command command, ulong startPosition)
     {
@@ -22,7 +22,7 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
 
         public bool IsCompleted { get; set; }
 
-        public bool MayBeApplied { get; set; }
+        public bool MayHaveBeenApplied { get; set; }
     }
 
     protected override void SendNextRequest()
@@ -36,10 +36,10 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
                 ReuseKeyForDifferentRequest(_completedCommands[Random.Next(_completedCommands.Count)]);
                 break;
             default:
-                var key = $"{ClientNumber}-{++_keyCount}";
+                var key = $"{ClientNumber}-{++_generatedKeyCount}";
                 StartRequest(
                     ShouldPublish
-                        ? PickPublishCommand(key: key)
+                        ? GeneratePublishCommand(key: key)
                         : new NextIdsCommand(PickSequenceName(), PickIdCount(), IdempotencyKey: key)
                 );
                 break;
@@ -48,7 +48,7 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
 
     private void StartRequest(Command command)
     {
-        var request = new Request(command, World.Checkers.Linearizability.AcknowledgedPosition);
+        var request = new Request(command, World.Checkers.LinearizabilityChecker.HighestAcknowledgedPosition);
         SendAttempt(request);
         if (Random.NextBool(0.1))
         {
@@ -59,7 +59,7 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
     private void SendAttempt(Request request)
     {
         request.AttemptsInFlight++;
-        SendCommand(PickHost(), request.Command, session: null, (_, outcome, result) =>
+        SendCommand(PickHost(), request.Command, sessionRequestId: null, (_, outcome, result) =>
             OnAttemptCompleted(request, outcome, result)
         );
     }
@@ -68,7 +68,7 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
     {
         request.AttemptsInFlight--;
         var isQuotaExceeded = result.Status == CommandStatus.MessageQuotaExceeded;
-        request.MayBeApplied |= outcome != AttemptOutcome.Unavailable && !isQuotaExceeded;
+        request.MayHaveBeenApplied |= outcome != AttemptOutcome.Unavailable && !isQuotaExceeded;
         if (outcome == AttemptOutcome.Completed && !isQuotaExceeded)
         {
             CheckResponse(request.Command, request.AcknowledgedPositionAtStart, result);
@@ -101,10 +101,10 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
 
     private void AbandonRequest(Request request)
     {
-        if (!request.MayBeApplied)
+        if (!request.MayHaveBeenApplied)
         {
             var (name, key) = ExactlyOnceChecker.GetIdempotencyKey(request.Command)!.Value;
-            World.AddFinalCheck(() => World.Checkers.ExactlyOnce.CheckNeverApplied(name, key));
+            World.AddFinalCheck(() => World.Checkers.ExactlyOnceChecker.CheckNeverApplied(name, key));
         }
 
         ScheduleNextRequest();
@@ -121,12 +121,16 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
             );
         }
 
-        var execution = World.Checkers.ExactlyOnce.CheckResponse(name, key, result);
-        World.Checkers.Linearizability.OnCommandCompleted(startPosition, execution.Position, $"key {key} of {name}");
+        var execution = World.Checkers.ExactlyOnceChecker.CheckResponse(name, key, result);
+        World.Checkers.LinearizabilityChecker.OnCommandCompleted(
+            startPosition,
+            execution.Position,
+            $"key {key} of {name}"
+        );
     }
 
     private void ResendCompletedRequest(Command command) =>
-        SendCommand(PickHost(), command, session: null, (_, outcome, result) =>
+        SendCommand(PickHost(), command, sessionRequestId: null, (_, outcome, result) =>
         {
             if (outcome == AttemptOutcome.Completed)
             {
@@ -137,7 +141,7 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
         });
 
     private void ReuseKeyForDifferentRequest(Command command) =>
-        SendCommand(PickHost(), CreateConflictingCommand(command), session: null, (_, outcome, result) =>
+        SendCommand(PickHost(), CreateConflictingCommand(command), sessionRequestId: null, (_, outcome, result) =>
         {
             if (outcome == AttemptOutcome.Completed && result.Status != CommandStatus.IdempotencyKeyReused)
             {
@@ -154,7 +158,7 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
         command switch
         {
             NextIdsCommand next => next with { Count = next.Count + 1 },
-            PublishCommand publish => publish with { Messages = [PickMessage()] },
+            PublishCommand publish => publish with { Messages = [GenerateMessage()] },
             _ => command,
         };
 }

@@ -21,7 +21,7 @@ internal sealed class RandomCommandClient(SimulationWorld world, int number, Com
         }
         else
         {
-            SendGeneratedRequest(generator.NextRequest(World.Checkers.SnapshotEquivalence!.NeverReloadedState));
+            SendGeneratedRequest(generator.NextRequest(World.Checkers.SnapshotEquivalenceChecker!.NeverReloadedState));
         }
     }
 
@@ -29,7 +29,7 @@ internal sealed class RandomCommandClient(SimulationWorld world, int number, Com
         SendCommand(
             PickHost(),
             request.Command,
-            request.Session,
+            request.SessionRequestId,
             (_, _, result) =>
             {
                 generator.OnResult(request.Command, result);

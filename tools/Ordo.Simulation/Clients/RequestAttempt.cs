@@ -17,13 +17,14 @@ internal abstract class RequestAttempt(SimulationWorld world, SimulatedHost targ
     private MemberProcess? _targetProcess;
 
     /// <summary>The number of this attempt within the run.</summary>
-    public long AttemptNumber { get; } = world.NextAttemptNumber();
+    public long AttemptId { get; } = world.NextAttemptId();
 
     /// <summary>The member that is asked.</summary>
     public SimulatedHost TargetHost { get; } = target;
 
     /// <summary>What was answered to anybody when this attempt began.</summary>
-    public ulong AcknowledgedPositionAtStart { get; } = world.Checkers.Linearizability.AcknowledgedPosition;
+    public ulong AcknowledgedPositionAtStart { get; } =
+        world.Checkers.LinearizabilityChecker.HighestAcknowledgedPosition;
 
     /// <summary>The life of the member that took the request; 0 when none did.</summary>
     public ulong TargetIncarnation { get; private set; }

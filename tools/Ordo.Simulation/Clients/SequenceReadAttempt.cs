@@ -15,7 +15,7 @@ internal sealed class SequenceReadAttempt(
 {
     private readonly bool _isDuringLeaderFault = world.FaultScheduler.IsFaultyLeader(target.MemberId);
 
-    public void ReadState(OrdoState state)
+    public void OnReadReady(OrdoState state)
     {
         var position = state.Position;
         long? last = state.Sequences.TryGet(name, out var info) ? info.LastId : null;
@@ -43,7 +43,7 @@ internal sealed class SequenceReadAttempt(
         World.Checkers.ReadValueChecker.CheckRead(name, position, last);
         if (!isLocal)
         {
-            World.Checkers.Linearizability.OnReadCompleted(
+            World.Checkers.LinearizabilityChecker.OnReadCompleted(
                 AcknowledgedPositionAtStart,
                 position,
                 $"a read of {name} at M{TargetHost.MemberId}"
@@ -61,9 +61,7 @@ internal sealed class SequenceReadAttempt(
     {
         World.Counters.LinearizableReads += isLocal ? 0 : 1;
         World.Counters.LocalReads += isLocal ? 1 : 0;
-        World.Trace.WriteLine(
-            $"#{AttemptNumber} read of {name} at M{TargetHost.MemberId}, local {isLocal}: {description}"
-        );
+        World.Trace.WriteLine($"#{AttemptId} read of {name} at M{TargetHost.MemberId}, local {isLocal}: {description}");
         onCompleted();
     }
 }

@@ -11,7 +11,7 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
 {
     private const int MaxInFlight = 3;
 
-    private readonly SortedDictionary<ulong, Request> _requests = [];
+    private readonly SortedDictionary<ulong, Request> _pendingRequests = [];
     private ulong _sessionId;
     private ulong _lastRequestNumber;
     private int _scratchSequenceIndex;
@@ -49,11 +49,11 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
     }
 
     private void OpenSession() =>
-        SendCommand(PickHost(), new OpenSessionCommand(), session: null, (attempt, outcome, result) =>
+        SendCommand(PickHost(), new OpenSessionCommand(), sessionRequestId: null, (attempt, outcome, result) =>
         {
             if (outcome == AttemptOutcome.Completed)
             {
-                World.Checkers.Linearizability.OnCommandCompleted(
+                World.Checkers.LinearizabilityChecker.OnCommandCompleted(
                     attempt.AcknowledgedPositionAtStart,
                     result.SessionId,
                     "the opening of a session"
@@ -71,7 +71,7 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
         });
 
     private void CloseSession() =>
-        SendCommand(PickHost(), new CloseSessionCommand(_sessionId), session: null, (_, _, _) =>
+        SendCommand(PickHost(), new CloseSessionCommand(_sessionId), sessionRequestId: null, (_, _, _) =>
         {
             _sessionId = 0; // Closed or not, it is not used any more.
             ScheduleNextRequest();
@@ -82,9 +82,9 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
         var request = new Request(
             ++_lastRequestNumber,
             PickCommand(),
-            World.Checkers.Linearizability.AcknowledgedPosition
+            World.Checkers.LinearizabilityChecker.HighestAcknowledgedPosition
         );
-        _requests.Add(request.Number, request);
+        _pendingRequests.Add(request.Number, request);
         SendAttempt(request);
         if (Random.NextBool(0.1))
         {
@@ -95,7 +95,7 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
     private void SendAttempt(Request request)
     {
         request.AttemptsInFlight++;
-        var requestId = new SessionRequestId(_sessionId, request.Number, _requests.Keys.First());
+        var requestId = new SessionRequestId(_sessionId, request.Number, _pendingRequests.Keys.First());
         SendCommand(PickHost(), request.Command, requestId, (_, outcome, result) =>
             OnAttemptCompleted(request, requestId, outcome, result)
         );
@@ -125,8 +125,8 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
             return;
         }
 
-        _requests.Remove(request.Number);
-        if (_requests.Count == 0)
+        _pendingRequests.Remove(request.Number);
+        if (_pendingRequests.Count == 0)
         {
             ScheduleNextRequest();
         }
@@ -153,8 +153,8 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
             return; // It did nothing, and is not kept.
         }
 
-        var execution = World.Checkers.ExactlyOnce.CheckResponse(requestId, result);
-        World.Checkers.Linearizability.OnCommandCompleted(
+        var execution = World.Checkers.ExactlyOnceChecker.CheckResponse(requestId, result);
+        World.Checkers.LinearizabilityChecker.OnCommandCompleted(
             request.AcknowledgedPositionAtStart,
             execution.Position,
             $"request {requestId.RequestNumber} of session {requestId.SessionId}"
@@ -164,11 +164,11 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
     private Command PickTopicCommand() =>
         Random.Next(12) switch
         {
-            0 => new SetTopicCommand(ShortLivedTopic, PickRetention(), IsUpdate: Random.NextBool(0.5)),
-            1 => new RemoveTopicCommand(ShortLivedTopic),
-            2 => new SetTopicCommand(TopicWithRetention, PickRetention(), IsUpdate: true),
-            < 7 => PickPublishCommand(ShortLivedTopic),
-            _ => PickPublishCommand(),
+            0 => new SetTopicCommand(ShortLivedTopicName, PickRetention(), IsUpdate: Random.NextBool(0.5)),
+            1 => new RemoveTopicCommand(ShortLivedTopicName),
+            2 => new SetTopicCommand(RetentionTopicName, PickRetention(), IsUpdate: true),
+            < 7 => GeneratePublishCommand(ShortLivedTopicName),
+            _ => GeneratePublishCommand(),
         };
 
     private Command PickCommand()

@@ -11,17 +11,17 @@ namespace Ordo.Simulation;
 internal abstract class SimulatedClient
 {
     /// <summary>A topic with limits.</summary>
-    public const string TopicWithRetention = "news";
+    public const string RetentionTopicName = "news";
 
     /// <summary>A topic that replicas are made of: each of its messages counts.</summary>
-    protected const string CheckpointedTopic = "ledger";
+    protected const string CheckpointedTopicName = "ledger";
 
     /// <summary>A topic that is removed and created again.</summary>
-    public const string ShortLivedTopic = "brief";
+    public const string ShortLivedTopicName = "brief";
 
-    private static readonly string[] SharedSequences = ["orders", "invoices"];
+    private static readonly string[] SharedSequenceNames = ["orders", "invoices"];
 
-    private int _messageCount;
+    private int _generatedMessageCount;
 
     protected SimulatedClient(SimulationWorld world, int number)
     {
@@ -87,23 +87,23 @@ internal abstract class SimulatedClient
     protected string PickSequenceName() =>
         Random.Next(3) switch
         {
-            var shared and < 2 => SharedSequences[shared],
+            var shared and < 2 => SharedSequenceNames[shared],
             _ => $"own-{ClientNumber}",
         };
 
     protected int PickIdCount() => Random.NextBool(0.6) ? 1 : (int)Random.NextInRange(2, 5);
 
     /// <summary>Messages that nobody else publishes, for a topic that is never removed unless one is given.</summary>
-    protected PublishCommand PickPublishCommand(string? topic = null, string? key = null) =>
+    protected PublishCommand GeneratePublishCommand(string? topic = null, string? key = null) =>
         new(
-            topic ?? (Random.NextBool(0.5) ? TopicWithRetention : CheckpointedTopic),
-            [.. Enumerable.Range(0, PickIdCount()).Select(_ => PickMessage())],
+            topic ?? (Random.NextBool(0.5) ? RetentionTopicName : CheckpointedTopicName),
+            [.. Enumerable.Range(0, PickIdCount()).Select(_ => GenerateMessage())],
             IdempotencyKey: key
         );
 
-    protected MessageContent PickMessage() =>
+    protected MessageContent GenerateMessage() =>
         new(
-            Encoding.ASCII.GetBytes($"{(Random.NextBool(0.01) ? "!" : "")}{ClientNumber}.{++_messageCount}"),
+            Encoding.ASCII.GetBytes($"{(Random.NextBool(0.01) ? "!" : "")}{ClientNumber}.{++_generatedMessageCount}"),
             Random.NextBool(0.1) ? "text/plain" : ""
         );
 
@@ -121,8 +121,8 @@ internal abstract class SimulatedClient
     protected void SendCommand(
         SimulatedHost target,
         Command command,
-        SessionRequestId? session,
+        SessionRequestId? sessionRequestId,
         Action<CommandAttempt, AttemptOutcome, CommandResult> onCompleted,
         Principal principal = default
-    ) => new CommandAttempt(World, target, command, session, onCompleted, principal).Start(PickTimeout());
+    ) => new CommandAttempt(World, target, command, sessionRequestId, onCompleted, principal).Start(PickTimeout());
 }

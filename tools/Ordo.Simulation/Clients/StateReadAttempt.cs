@@ -15,7 +15,7 @@ internal sealed class StateReadAttempt(
     bool isLocal = true
 ) : RequestAttempt(world, target), IReadCallback
 {
-    public void ReadState(OrdoState state)
+    public void OnReadReady(OrdoState state)
     {
         World.Counters.TopicReads++;
         CompleteAfterNetworkDelay(read(state));

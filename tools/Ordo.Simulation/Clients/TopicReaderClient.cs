@@ -8,7 +8,7 @@ internal abstract class TopicReaderClient(SimulationWorld world, int number, str
 {
     private SimulatedHost? _host;
 
-    protected string Topic { get; } = topic;
+    protected string TopicName { get; } = topic;
 
     /// <summary>What it reads next.</summary>
     protected TopicCursor Cursor { get; set; } = new(0, 1);
@@ -18,7 +18,7 @@ internal abstract class TopicReaderClient(SimulationWorld world, int number, str
         var (from, limit) = (Cursor, (int)Random.NextInRange(1, 40));
         ReadTopicTable(topics =>
         {
-            var page = topics.ReadPage(Topic, from, limit);
+            var page = topics.ReadPage(TopicName, from, limit);
             return () => HandlePage(from, page);
         });
     }
@@ -52,7 +52,7 @@ internal abstract class TopicReaderClient(SimulationWorld world, int number, str
     private void HandlePage(TopicCursor from, TopicPage? page)
     {
         // A local read on a member that is behind finds the cursor beyond the end. The messages will still arrive.
-        page = page is { Error: CursorError.BeyondEnd } ? null : page;
+        page = page is { CursorError: CursorError.BeyondEnd } ? null : page;
         if (page is { Kind: TopicPageKind.Messages })
         {
             World.Counters.MessagesRead += page.Messages.Count;
@@ -65,7 +65,7 @@ internal abstract class TopicReaderClient(SimulationWorld world, int number, str
         )
         {
             World.Counters.OffsetOutOfRangeReads++;
-            World.Checkers.CheckOffsetOutOfRange(Topic, from, page);
+            World.Checkers.CheckOffsetOutOfRange(TopicName, from, page);
             HandleOffsetOutOfRange(page);
         }
         else if (page is not null || Random.NextBool(0.05))

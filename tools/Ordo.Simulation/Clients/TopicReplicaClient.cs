@@ -10,7 +10,7 @@ namespace Ordo.Simulation;
 /// </summary>
 /// <remarks>It cannot apply messages that begin with <c>!</c>, and has them skipped.</remarks>
 internal sealed class TopicReplicaClient(SimulationWorld world, int number)
-    : TopicReaderClient(world, number, CheckpointedTopic)
+    : TopicReaderClient(world, number, CheckpointedTopicName)
 {
     private const int CheckpointPartCount = 2;
 
@@ -27,13 +27,13 @@ internal sealed class TopicReplicaClient(SimulationWorld world, int number)
             var text = TopicOffsetChecker.DecodeText(message.Data);
             if (text[0] == '!' && !message.IsSkipped)
             {
-                SendWithoutRetry(new SkipMessageCommand(Topic, message.Offset, page.TopicId), ScheduleNextRequest);
+                SendWithoutRetry(new SkipMessageCommand(TopicName, message.Offset, page.TopicId), ScheduleNextRequest);
                 return;
             }
 
             _stateHash = ApplyMessage(_stateHash, text);
             Cursor = new TopicCursor(page.TopicId, message.Offset + 1);
-            World.Checkers.ReplicaStateChecker.CheckState(page.TopicId, message.Offset, _stateHash);
+            World.Checkers.ReplicaStateChecker.CheckStateHash(page.TopicId, message.Offset, _stateHash);
         }
 
         if (Random.NextBool(0.1))
@@ -58,7 +58,7 @@ internal sealed class TopicReplicaClient(SimulationWorld world, int number)
         if (part < CheckpointPartCount)
         {
             var bytes = BitConverter.GetBytes(_stateHash).AsMemory(part * sizeof(uint), sizeof(uint));
-            SendWithoutRetry(new CheckpointPartCommand(Topic, uploadId, part, bytes), () =>
+            SendWithoutRetry(new CheckpointPartCommand(TopicName, uploadId, part, bytes), () =>
                 SaveCheckpoint(uploadId, part + 1)
             );
             return;
@@ -67,17 +67,17 @@ internal sealed class TopicReplicaClient(SimulationWorld world, int number)
         // Only from the first checkpoint on may the topic have limits: before, they would let go what no replica has
         // seen.
         SendWithoutRetry(
-            new SealCheckpointCommand(Topic, uploadId, CheckpointPartCount, Cursor.NextOffset - 1, Cursor.TopicId),
+            new SealCheckpointCommand(TopicName, uploadId, CheckpointPartCount, Cursor.NextOffset - 1, Cursor.TopicId),
             () =>
             {
                 World.Counters.CheckpointsSaved++;
-                SendWithoutRetry(new SetTopicCommand(Topic, PickRetention(), IsUpdate: true), ScheduleNextRequest);
+                SendWithoutRetry(new SetTopicCommand(TopicName, PickRetention(), IsUpdate: true), ScheduleNextRequest);
             }
         );
     }
 
     private void SendWithoutRetry(Command command, Action onSuccess) =>
-        SendCommand(PickHost(), command, session: null, (_, outcome, result) =>
+        SendCommand(PickHost(), command, sessionRequestId: null, (_, outcome, result) =>
         {
             if (outcome == AttemptOutcome.Completed && result.Status == CommandStatus.Ok)
             {
@@ -92,7 +92,7 @@ internal sealed class TopicReplicaClient(SimulationWorld world, int number)
     private void LoadCheckpoint() =>
         ReadTopicTable(topics =>
         {
-            var checkpoint = topics.FindCheckpoint(Topic);
+            var checkpoint = topics.FindCheckpoint(TopicName);
             return () => RestoreFromCheckpoint(checkpoint);
         });
 
@@ -103,7 +103,7 @@ internal sealed class TopicReplicaClient(SimulationWorld world, int number)
         {
             _stateHash = BitConverter.ToUInt64([.. checkpoint.Parts.SelectMany(part => part.ToArray())]);
             Cursor = new TopicCursor(checkpoint.TopicId, checkpoint.Offset + 1);
-            World.Checkers.ReplicaStateChecker.CheckState(checkpoint.TopicId, checkpoint.Offset, _stateHash);
+            World.Checkers.ReplicaStateChecker.CheckStateHash(checkpoint.TopicId, checkpoint.Offset, _stateHash);
             World.Counters.CheckpointsLoaded++;
         }
 

@@ -8,7 +8,7 @@ namespace Ordo.Simulation;
 /// </summary>
 public sealed class EventQueue
 {
-    private readonly PriorityQueue<Action, EventKey> _pending = new();
+    private readonly PriorityQueue<Action, EventPriority> _pendingEvents = new();
     private long _nextSequenceNumber;
 
     /// <summary>The instant of the event that runs now, from 0.</summary>
@@ -21,7 +21,10 @@ public sealed class EventQueue
 
     /// <summary>Lets something happen at an instant; at once when that has passed.</summary>
     public void ScheduleAt(Instant dueAt, Action action) =>
-        _pending.Enqueue(action, new EventKey(Math.Max(dueAt.Microseconds, Now.Microseconds), _nextSequenceNumber++));
+        _pendingEvents.Enqueue(
+            action,
+            new EventPriority(Math.Max(dueAt.Microseconds, Now.Microseconds), _nextSequenceNumber++)
+        );
 
     /// <summary>Lets something happen after a span.</summary>
     public void ScheduleAfter(TimeSpan delay, Action action) => ScheduleAt(Now + delay, action);
@@ -31,7 +34,7 @@ public sealed class EventQueue
     /// </summary>
     public bool RunNext(Instant before)
     {
-        if (!_pending.TryPeek(out _, out var due) || due.Microseconds >= before.Microseconds)
+        if (!_pendingEvents.TryPeek(out _, out var due) || due.Microseconds >= before.Microseconds)
         {
             Now = before;
             return false;
@@ -39,13 +42,13 @@ public sealed class EventQueue
 
         Now = new Instant(due.Microseconds);
         ExecutedCount++;
-        _pending.Dequeue()();
+        _pendingEvents.Dequeue()();
         return true;
     }
 
-    private readonly record struct EventKey(long Microseconds, long SequenceNumber) : IComparable<EventKey>
+    private readonly record struct EventPriority(long Microseconds, long SequenceNumber) : IComparable<EventPriority>
     {
-        public int CompareTo(EventKey other) =>
+        public int CompareTo(EventPriority other) =>
             Microseconds != other.Microseconds
                 ? Microseconds.CompareTo(other.Microseconds)
                 : SequenceNumber.CompareTo(other.SequenceNumber);

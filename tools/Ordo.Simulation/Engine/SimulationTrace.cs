@@ -25,7 +25,7 @@ public sealed class SimulationTrace(TextWriter? sink, EventQueue events)
 [InterpolatedStringHandler]
 public ref struct TraceInterpolatedStringHandler
 {
-    private DefaultInterpolatedStringHandler _text;
+    private DefaultInterpolatedStringHandler _innerHandler;
 
     public TraceInterpolatedStringHandler(
         int literalLength,
@@ -35,14 +35,14 @@ public ref struct TraceInterpolatedStringHandler
     )
     {
         isEnabled = trace.IsEnabled;
-        _text = isEnabled ? new DefaultInterpolatedStringHandler(literalLength, formattedCount) : default;
+        _innerHandler = isEnabled ? new DefaultInterpolatedStringHandler(literalLength, formattedCount) : default;
     }
 
-    public void AppendLiteral(string text) => _text.AppendLiteral(text);
+    public void AppendLiteral(string text) => _innerHandler.AppendLiteral(text);
 
-    public void AppendFormatted<T>(T value) => _text.AppendFormatted(value);
+    public void AppendFormatted<T>(T value) => _innerHandler.AppendFormatted(value);
 
-    public void AppendFormatted<T>(T value, string format) => _text.AppendFormatted(value, format);
+    public void AppendFormatted<T>(T value, string format) => _innerHandler.AppendFormatted(value, format);
 
-    public string ToStringAndClear() => _text.ToStringAndClear();
+    public string ToStringAndClear() => _innerHandler.ToStringAndClear();
 }

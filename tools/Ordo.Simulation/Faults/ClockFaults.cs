@@ -12,7 +12,7 @@ internal static class ClockFaults
     [
         new("leader paused", context => InjectProcessPause(context, context.LeaderHost)),
         new("member paused", context => InjectProcessPause(context, context.RandomRunningHost)),
-        new("clock drift", InjectDrift),
+        new("clock drift", InjectClockDrift),
         new("wall clock jump", InjectWallClockJump),
     ];
 
@@ -30,7 +30,7 @@ internal static class ClockFaults
     }
 
     /// <summary>One monotonic clock runs up to a fifth fast or slow, far more than any real one.</summary>
-    private static Action? InjectDrift(FaultContext context)
+    private static Action? InjectClockDrift(FaultContext context)
     {
         if (context.LeaderOrRandomHost is not { } host)
         {

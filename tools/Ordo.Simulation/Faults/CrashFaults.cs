@@ -77,7 +77,7 @@ internal static class CrashFaults
             {
                 observer.FlushStarting -= handler;
                 context.World.EventQueue.ScheduleAfter(
-                    context.Random.NextInRange(TimeSpan.Zero, context.World.Profile.FlushLatency.Min),
+                    context.Random.NextInRange(TimeSpan.Zero, context.World.Profile.FlushLatencyRange.Min),
                     () => CrashAndRestart(context, process, losePower: true)
                 );
             }
@@ -168,7 +168,7 @@ internal static class CrashFaults
             hosts.Count < 3
             || context.World.MembershipFaults.ActiveFaultCount > 0
             || context.RandomRunningHost is not { } host
-            || hosts.Any(other => other.HasSwappedDirectory || other.RunningProcess is null)
+            || hosts.Any(other => other.HasSwappedDataDirectory || other.RunningProcess is null)
         )
         {
             return null;
@@ -207,7 +207,7 @@ internal static class CrashFaults
         if (
             context.World.Hosts.Count < 3
             || context.World.MembershipFaults.ActiveFaultCount > 0
-            || context.LeaderOrRandomHost is not { HasSwappedDirectory: false, RunningProcess: { } process } host
+            || context.LeaderOrRandomHost is not { HasSwappedDataDirectory: false, RunningProcess: { } process } host
         )
         {
             return null;
@@ -252,11 +252,11 @@ internal static class CrashFaults
     /// <summary>Whether everybody else has the own directory, and remembers what came after such a copy.</summary>
     public static bool IsRollbackDetectable(SimulationWorld world, SimulatedHost host, IncarnationRecord newest) =>
         world.Hosts.All(other =>
-            !other.HasSwappedDirectory && (other == host || PeerHasSeenNewerLogRecord(other, host.MemberId, newest))
+            !other.HasSwappedDataDirectory && (other == host || PeerHasSeenNewerLogRecord(other, host.MemberId, newest))
         );
 
     private static bool PeerHasSeenNewerLogRecord(SimulatedHost host, MemberId member, IncarnationRecord record) =>
-        host.RunningProcess?.GetPeerIncarnation(member) is { } last
+        host.RunningProcess?.GetPeerIncarnationRecord(member) is { } last
         && (last.Incarnation, last.RecordNumber).CompareTo((record.Incarnation, record.RecordNumber)) > 0;
 
     private static void UndoRollback(FaultContext context, SimulatedHost host, MemoryDisk copy)

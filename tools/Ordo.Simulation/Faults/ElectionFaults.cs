@@ -93,7 +93,7 @@ internal static class ElectionFaults
                     CrashLeaderAfterDelay(
                         context,
                         process,
-                        context.World.Profile.FlushLatency.Max + maxDelay,
+                        context.World.Profile.FlushLatencyRange.Max + maxDelay,
                         losePower,
                         CutOutgoingLinks(context, process)
                     );
@@ -123,7 +123,7 @@ internal static class ElectionFaults
 
     private static List<NetworkLink> CutOutgoingLinks(FaultContext context, MemberProcess process)
     {
-        List<NetworkLink> links = [.. context.World.Network.GetLinksFrom(process.Id)];
+        List<NetworkLink> links = [.. context.World.Network.GetLinksFrom(process.MemberId)];
         links.ForEach(link => link.Cut(buffersMessages: false));
         return links;
     }

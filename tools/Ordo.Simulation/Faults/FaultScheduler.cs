@@ -6,11 +6,11 @@ namespace Ordo.Simulation;
 internal sealed class FaultScheduler(SimulationWorld world)
 {
     private const int MaxInjectionAttempts = 20;
-    private const int MinFaults = 12;
-    private const int MinFaultKinds = 5;
+    private const int MinFaultsPerRun = 12;
+    private const int MinFaultKindsPerRun = 5;
 
     /// <summary>Kinds that come about in every cluster, for a seed in which too little happens by itself.</summary>
-    private static readonly string[] FallbackFaultKinds =
+    private static readonly string[] FallbackFaultKindNames =
     [
         "leader killed",
         "slow disk",
@@ -21,14 +21,14 @@ internal sealed class FaultScheduler(SimulationWorld world)
     ];
 
     private static readonly TimeSpan FallbackWindow = TimeSpan.FromSeconds(18);
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(70);
+    private static readonly TimeSpan InjectionRetryDelay = TimeSpan.FromMilliseconds(70);
     private static readonly TimeSpan PostFaultWindow = TimeSpan.FromSeconds(2);
 
     private readonly SeededRandom _random = world.CreateRandom("faults");
     private readonly List<Action> _healActions = [];
-    private readonly Dictionary<MemberId, (Instant From, Instant To)> _faultyLeaders = [];
+    private readonly Dictionary<MemberId, (Instant From, Instant To)> _leaderFaultIntervals = [];
     private readonly Dictionary<string, long> _countsByKind = [];
-    private Instant _endsAt;
+    private Instant _faultPhaseEndsAt;
 
     /// <summary>How often each kind happened.</summary>
     public IReadOnlyDictionary<string, long> CountsByKind => _countsByKind;
@@ -37,14 +37,14 @@ internal sealed class FaultScheduler(SimulationWorld world)
     public MemberId? LatestFaultTarget { get; private set; }
 
     /// <summary>Whether no new fault comes any more.</summary>
-    public bool HasFaultPhaseEnded => world.EventQueue.Now >= _endsAt;
+    public bool HasFaultPhaseEnded => world.EventQueue.Now >= _faultPhaseEndsAt;
 
     /// <summary>
     /// Plans the faults from one instant to another: at least a dozen, a crash of the leader among them.
     /// </summary>
     public void ScheduleFaults(Instant from, Instant until)
     {
-        _endsAt = until;
+        _faultPhaseEndsAt = until;
         var meanIntervalMs = _random.NextInRange(400, (long)(until - from).TotalMilliseconds / 14);
         var planned = 0;
         for (
@@ -57,16 +57,16 @@ internal sealed class FaultScheduler(SimulationWorld world)
             planned++;
         }
 
-        for (; planned < MinFaults; planned++)
+        for (; planned < MinFaultsPerRun; planned++)
         {
             world.EventQueue.ScheduleAt(from + _random.NextInRange(TimeSpan.Zero, until - from), InjectRandomFault);
         }
 
-        for (var index = 0; index < 2 * FallbackFaultKinds.Length; index++)
+        for (var index = 0; index < 2 * FallbackFaultKindNames.Length; index++)
         {
-            var kind = FaultKind.FromName(FallbackFaultKinds[index % FallbackFaultKinds.Length]);
+            var kind = FaultKind.FromName(FallbackFaultKindNames[index % FallbackFaultKindNames.Length]);
             world.EventQueue.ScheduleAt(
-                until + ((index * FallbackWindow / (2 * FallbackFaultKinds.Length)) - FallbackWindow),
+                until + ((index * FallbackWindow / (2 * FallbackFaultKindNames.Length)) - FallbackWindow),
                 () => InjectIfTooFewFaults(kind)
             );
         }
@@ -79,13 +79,13 @@ internal sealed class FaultScheduler(SimulationWorld world)
 
     /// <summary>Whether a pause, a cut or a drift is on a member that led when it began.</summary>
     public bool IsFaultyLeader(MemberId member) =>
-        _faultyLeaders.TryGetValue(member, out var interval)
+        _leaderFaultIntervals.TryGetValue(member, out var interval)
         && world.EventQueue.Now >= interval.From
         && world.EventQueue.Now < interval.To;
 
     /// <summary>Whether such a fault ended a short while ago.</summary>
     public bool WasRecentlyFaultyLeader(MemberId member) =>
-        _faultyLeaders.TryGetValue(member, out var interval)
+        _leaderFaultIntervals.TryGetValue(member, out var interval)
         && world.EventQueue.Now >= interval.To
         && world.EventQueue.Now < interval.To + PostFaultWindow;
 
@@ -95,7 +95,7 @@ internal sealed class FaultScheduler(SimulationWorld world)
         LatestFaultTarget = member;
         if (isLeader)
         {
-            _faultyLeaders[member] = (world.EventQueue.Now, Instant.DistantFuture);
+            _leaderFaultIntervals[member] = (world.EventQueue.Now, Instant.DistantFuture);
         }
     }
 
@@ -114,7 +114,7 @@ internal sealed class FaultScheduler(SimulationWorld world)
             heal();
         }
 
-        foreach (var member in _faultyLeaders.Keys.ToArray())
+        foreach (var member in _leaderFaultIntervals.Keys.ToArray())
         {
             EndLeaderFaultInterval(member);
         }
@@ -129,7 +129,7 @@ internal sealed class FaultScheduler(SimulationWorld world)
 
     private void InjectIfTooFewFaults(FaultKind kind)
     {
-        if (_countsByKind.Values.Sum() < MinFaults || _countsByKind.Count < MinFaultKinds)
+        if (_countsByKind.Values.Sum() < MinFaultsPerRun || _countsByKind.Count < MinFaultKindsPerRun)
         {
             InjectWithRetries(kind, MaxInjectionAttempts);
         }
@@ -158,7 +158,7 @@ internal sealed class FaultScheduler(SimulationWorld world)
         {
             LatestFaultTarget = previousTarget;
             world.EventQueue.ScheduleAfter(
-                RetryDelay,
+                InjectionRetryDelay,
                 remainingAttempts > 0 ? () => InjectWithRetries(kind, remainingAttempts - 1) : InjectRandomFault
             );
         }
@@ -194,11 +194,11 @@ internal sealed class FaultScheduler(SimulationWorld world)
     {
         if (
             member is { } id
-            && _faultyLeaders.TryGetValue(id, out var interval)
+            && _leaderFaultIntervals.TryGetValue(id, out var interval)
             && interval.To == Instant.DistantFuture
         )
         {
-            _faultyLeaders[id] = (interval.From, world.EventQueue.Now);
+            _leaderFaultIntervals[id] = (interval.From, world.EventQueue.Now);
         }
     }
 }

@@ -21,7 +21,7 @@ internal sealed record FaultTheme(string Name, params IReadOnlyList<string> Faul
         )
         {
             StressesElections = true,
-            ElectionTimeout = TimeSpan.FromMilliseconds(80),
+            ElectionTimeoutOverride = TimeSpan.FromMilliseconds(80),
         },
         new(
             "disks",
@@ -89,10 +89,10 @@ internal sealed record FaultTheme(string Name, params IReadOnlyList<string> Faul
     public bool IncludesOtherFaultKinds { get; init; } = true;
 
     /// <summary>The shortest election time-out, if the theme wants one.</summary>
-    public TimeSpan? ElectionTimeout { get; init; }
+    public TimeSpan? ElectionTimeoutOverride { get; init; }
 
     /// <summary>How many members, if the theme wants a number.</summary>
-    public int? MemberCount => FaultKindNames.Count == 0 ? null : 3;
+    public int? RequiredMemberCount => FaultKindNames.Count == 0 ? null : 3;
 
     /// <summary>The names of all themes.</summary>
     public static IEnumerable<string> AllThemeNames => AllThemes.Select(theme => theme.Name);

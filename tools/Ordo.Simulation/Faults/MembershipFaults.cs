@@ -51,7 +51,9 @@ internal sealed class MembershipFaults(SimulationWorld world)
         if (
             hosts.Count < 3
             || context.World.MembershipFaults.ActiveFaultCount > 0
-            || hosts.Any(host => host.HasSwappedDirectory || host.LosesPowerOnDiskError || host.RunningProcess is null)
+            || hosts.Any(host =>
+                host.HasSwappedDataDirectory || host.LosesPowerOnDiskError || host.RunningProcess is null
+            )
             || context.LeaderOrRandomHost is not { } host
         )
         {
@@ -173,7 +175,7 @@ internal sealed class MembershipFaults(SimulationWorld world)
     /// </summary>
     private static (string File, long Offset) PickByteToCorrupt(FaultContext context, MemoryDisk disk)
     {
-        var log = LogDump.Read(disk).ToList();
+        var log = LogInspector.Read(disk).ToList();
         var records = log.OfType<ScannedRecord>().SkipLast(2).ToList();
         var snapshot = disk.ListFiles().LastOrDefault(name => name.EndsWith(".snap", StringComparison.Ordinal));
         if (snapshot is not null && context.Random.NextBool(0.3))
@@ -212,7 +214,7 @@ internal sealed class MembershipFaults(SimulationWorld world)
     ) =>
         leader.Configuration[host.MemberId.Value] switch
         {
-            null => (new MembershipChange.AddMember(process.BeginHandshake(MemberId.None), asLearner), false),
+            null => (new MembershipChange.AddMember(process.CreateOutgoingHandshake(MemberId.None), asLearner), false),
             { IsWaitingToJoin: true } => null,
             { } entry when entry.DirectoryId != process.BootstrapMachine.Identity.DirectoryId => (
                 new MembershipChange.ReplaceMember(host.MemberId.Value),
@@ -250,14 +252,14 @@ internal sealed class MembershipFaults(SimulationWorld world)
             if (step is { Change: { } change })
             {
                 context.LeaderHost!.RunningProcess!.PostInput(
-                    new MembershipChangeInput(new TracingCallback(context.World, change), change, Principal.System)
+                    new MembershipChangeInput(new TraceLoggingCallback(context.World, change), change, Principal.System)
                 );
             }
 
             RequestChangeUntilDone(context, getNextStep, onDone);
         });
 
-    private sealed class TracingCallback(SimulationWorld world, MembershipChange change) : ICommandCallback
+    private sealed class TraceLoggingCallback(SimulationWorld world, MembershipChange change) : ICommandCallback
     {
         public void OnCompleted(in CommandResult result) => world.Trace.WriteLine($"OPERATOR {change} is in force");
 

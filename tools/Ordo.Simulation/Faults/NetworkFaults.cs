@@ -104,7 +104,7 @@ internal static class NetworkFaults
         }
 
         var network = context.World.Network;
-        network.Profile = context.World.Profile.NetworkProfile.Degrade(context.Random);
+        network.Profile = context.World.Profile.NetworkProfile.CreateDegradedCopy(context.Random);
         context.RecordFault();
         return () => network.Profile = context.World.Profile.NetworkProfile;
     }

@@ -96,9 +96,9 @@ internal sealed class LabExperiment
             SnapshotIntervalBytes = 12_000,
             SnapshotCatchUpEntries = 50,
             MaxAppendBytes = 20_000,
-            ElectionTimeout = TimeSpan.FromMilliseconds(300),
-            PreVote = true,
-            CheckQuorum = true,
+            MinElectionTimeout = TimeSpan.FromMilliseconds(300),
+            UsePreVote = true,
+            UseCheckQuorum = true,
             UseConflictHints = true,
             FastElectionOnDisconnect = true,
             NetworkProfile = new NetworkProfile(
@@ -109,7 +109,7 @@ internal sealed class LabExperiment
                 DuplicateChance: 0,
                 PreservesOrder: true
             ),
-            FlushLatency = (TimeSpan.FromMilliseconds(2), TimeSpan.FromMilliseconds(5)),
+            FlushLatencyRange = (TimeSpan.FromMilliseconds(2), TimeSpan.FromMilliseconds(5)),
             ClientCount = 12,
             MaxThinkTime = TimeSpan.FromMilliseconds(780),
             MaxPendingCommands = 16_384,

@@ -9,7 +9,7 @@ namespace Ordo.Simulation;
 /// </summary>
 internal static class ManualFaults
 {
-    private static readonly Dictionary<string, Action<SimulationWorld>> ClusterFaults = new()
+    private static readonly Dictionary<string, Action<SimulationWorld>> ClusterFaultsByName = new()
     {
         ["storm"] = world =>
             world.Network.Profile = world.Profile.NetworkProfile with
@@ -24,7 +24,7 @@ internal static class ManualFaults
         ["heal"] = world => world.Network.HealAllLinks(),
     };
 
-    private static readonly Dictionary<string, Action<SimulationWorld, SimulatedHost>> HostFaults = new()
+    private static readonly Dictionary<string, Action<SimulationWorld, SimulatedHost>> HostFaultsByName = new()
     {
         ["kill"] = (_, host) => host.KillProcess(),
         ["power"] = LosePower,
@@ -37,14 +37,14 @@ internal static class ManualFaults
         ["hang"] = (_, host) => host.IsDiskHung = true,
         ["full"] = (_, host) => host.Disk.CapacityBytes = host.Disk.CapacityBytes - host.Disk.FreeBytes,
         ["lie"] = (_, host) =>
-            host.DurableStateWhileFlushesIgnored ??= host.RunningProcess is { } process
+            host.DiskCopyFromLastRealFlush ??= host.RunningProcess is { } process
                 ? (host.Disk.Copy(), CrashFaults.GetNewestLogRecordInDiskCopy(process))
                 : null,
         ["clock"] = SkewClock,
         ["repair"] = RepairHost,
     };
 
-    private static readonly Dictionary<string, Action<SimulatedNetwork, MemberId, MemberId>> LinkFaults = new()
+    private static readonly Dictionary<string, Action<SimulatedNetwork, MemberId, MemberId>> LinkFaultsByName = new()
     {
         ["cut"] = (network, first, second) =>
         {
@@ -64,14 +64,14 @@ internal static class ManualFaults
     public static Action ParseFaultSpec(SimulationWorld world, string spec)
     {
         var parts = spec.Split('-');
-        if (parts.Length == 1 && ClusterFaults.TryGetValue(parts[0], out var clusterFault))
+        if (parts.Length == 1 && ClusterFaultsByName.TryGetValue(parts[0], out var clusterFault))
         {
             return () => clusterFault(world);
         }
 
         if (
             parts.Length == 2
-            && HostFaults.TryGetValue(parts[0], out var hostFault)
+            && HostFaultsByName.TryGetValue(parts[0], out var hostFault)
             && FindHost(world, parts[1]) is { } host
         )
         {
@@ -80,7 +80,7 @@ internal static class ManualFaults
 
         if (
             parts.Length == 3
-            && LinkFaults.TryGetValue(parts[0], out var linkFault)
+            && LinkFaultsByName.TryGetValue(parts[0], out var linkFault)
             && FindHost(world, parts[1]) is { } from
             && FindHost(world, parts[2]) is { } to
             && from != to
@@ -90,8 +90,8 @@ internal static class ManualFaults
         }
 
         throw new FormatException(
-            $"'{spec}' cannot be done to {world.Hosts.Count} members. There are: {string.Join(", ", HostFaults.Keys.Select(name => $"{name}-1"))}, "
-                + $"{string.Join(", ", LinkFaults.Keys.Select(name => $"{name}-1-2"))}, {string.Join(", ", ClusterFaults.Keys)}."
+            $"'{spec}' cannot be done to {world.Hosts.Count} members. There are: {string.Join(", ", HostFaultsByName.Keys.Select(name => $"{name}-1"))}, "
+                + $"{string.Join(", ", LinkFaultsByName.Keys.Select(name => $"{name}-1-2"))}, {string.Join(", ", ClusterFaultsByName.Keys)}."
         );
     }
 
@@ -127,8 +127,8 @@ internal static class ManualFaults
     /// </summary>
     private static void LosePower(SimulationWorld world, SimulatedHost host)
     {
-        var durableState = host.DurableStateWhileFlushesIgnored;
-        host.DurableStateWhileFlushesIgnored = null;
+        var durableState = host.DiskCopyFromLastRealFlush;
+        host.DiskCopyFromLastRealFlush = null;
         host.LosePower();
         if (durableState is { } copy && CrashFaults.IsRollbackDetectable(world, host, copy.Newest))
         {
@@ -145,12 +145,12 @@ internal static class ManualFaults
     private static void RepairHost(SimulationWorld world, SimulatedHost host)
     {
         ResetClock(world, host);
-        if (host.HasSwappedDirectory)
+        if (host.HasSwappedDataDirectory)
         {
             host.RestoreOriginalDirectory();
         }
 
-        host.DurableStateWhileFlushesIgnored = null;
+        host.DiskCopyFromLastRealFlush = null;
         host.DiskLatencyFactor = 1;
         host.IsDiskHung = false;
         host.Disk.CapacityBytes = long.MaxValue;

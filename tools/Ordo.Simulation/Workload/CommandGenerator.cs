@@ -5,11 +5,11 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>A generated command, with everything that its client puts into the envelope.</summary>
-internal sealed record GeneratedRequest(Command Command, SessionRequestId? Session, Principal Principal);
+internal sealed record GeneratedRequest(Command Command, SessionRequestId? SessionRequestId, Principal Principal);
 
 /// <summary>Generates random commands of every kind, administrative ones included.</summary>
 /// <remarks>
-/// <para>Commands use few names, keys and dates, so that they collide. All names start with <see cref="NamePrefix"/>, which
+/// <para>Commands use few names, keys and dates, so that they collide. All names start with <see cref="GeneratedNamePrefix"/>, which
 /// keeps them apart from those of the clients that predict their results.</para>
 /// <para>Permanent sequences are never removed, so <see cref="NumberUniquenessChecker"/> can require that they never repeat a
 /// number. New permanent names and new dates keep appearing, so every backup misses some. Temporary sequences are
@@ -17,10 +17,10 @@ internal sealed record GeneratedRequest(Command Command, SessionRequestId? Sessi
 /// </remarks>
 internal sealed class CommandGenerator
 {
-    public const string NamePrefix = "gen.";
+    public const string GeneratedNamePrefix = "gen.";
 
     /// <summary>Every permanent register has daily periods, so the date of a number identifies its period.</summary>
-    public const string PermanentNamePrefix = NamePrefix + "permanent.";
+    public const string PermanentNamePrefix = GeneratedNamePrefix + "permanent.";
 
     private const int CommandsPerNewName = 250;
     private const int CommandsPerDay = 40;
@@ -30,7 +30,7 @@ internal sealed class CommandGenerator
 
     private readonly SeededRandom _random;
     private readonly NumberUniquenessChecker _uniquenessChecker;
-    private readonly Func<OrdoState, Command>[] _weightedFactories;
+    private readonly Func<OrdoState, Command>[] _weightedCommandFactories;
     private readonly List<IssueNumbersCommand> _generatedIssueNumbersCommands = [];
     private readonly List<ulong> _sessionIds = [];
     private readonly List<Principal> _principals = [Principal.Anonymous];
@@ -87,30 +87,35 @@ internal sealed class CommandGenerator
             (16, _ => GenerateIssueNumbers()),
             (10, GenerateVoidLastNumber),
             (3, state =>
-                GeneratePeriodCommand(state, (name, period) =>
+                GenerateRegisterPeriodCommand(state, (name, period) =>
                     new ClosePeriodCommand(name, period, _random.NextBool(0.5))
                 )
             ),
             (1, state => new ArchiveNumbersCommand(PickRegisterName(), "", state.Position - (ulong)_random.Next(2))),
             (1, state =>
-                GeneratePeriodCommand(state, (name, period) => new ArchiveNumbersCommand(name, period, state.Position))
+                GenerateRegisterPeriodCommand(state, (name, period) =>
+                    new ArchiveNumbersCommand(name, period, state.Position)
+                )
             ),
-            (2, _ => GenerateSequenceFenceRelease()),
-            (5, GeneratePeriodFenceRelease),
-            (1, GenerateBulkFenceRelease),
+            (2, _ => GenerateSequenceRestoreFenceRelease()),
+            (5, GeneratePeriodRestoreFenceRelease),
+            (1, GenerateBulkRestoreFenceRelease),
         ];
-        _weightedFactories = [.. commands.SelectMany(command => Enumerable.Repeat(command.Create, command.Weight))];
+        _weightedCommandFactories =
+        [
+            .. commands.SelectMany(command => Enumerable.Repeat(command.Create, command.Weight)),
+        ];
     }
 
     /// <summary>Whether a command is about a sequence or topic of the generator.</summary>
-    public static bool IsGenerated(Command command)
+    public static bool TargetsGeneratedName(Command command)
     {
         return CommandPermissions
                 .GetRequiredPermissionAndTarget(command)
-                .Name.StartsWith(NamePrefix, StringComparison.Ordinal) && command is not ReleaseFenceCommand;
+                .Name.StartsWith(GeneratedNamePrefix, StringComparison.Ordinal) && command is not ReleaseFenceCommand;
     }
 
-    public static string PickTopicName(SeededRandom random) => $"{NamePrefix}topic.{random.Next(2)}";
+    public static string PickTopicName(SeededRandom random) => $"{GeneratedNamePrefix}topic.{random.Next(2)}";
 
     public static string PickIdempotencyKey(SeededRandom random) => $"key-{random.Next(12)}";
 
@@ -119,11 +124,11 @@ internal sealed class CommandGenerator
     public GeneratedRequest NextRequest(OrdoState state)
     {
         _generatedCount++;
-        var command = PickOneOf(_weightedFactories)(state);
+        var command = PickOneOf(_weightedCommandFactories)(state);
         var principal = _random.NextBool(0.25) ? PickClientPrincipal(state) : Principal.System;
-        if (!IsGenerated(command) || !_random.NextBool(0.1))
+        if (!TargetsGeneratedName(command) || !_random.NextBool(0.1))
         {
-            return new GeneratedRequest(command, Session: null, principal);
+            return new GeneratedRequest(command, SessionRequestId: null, principal);
         }
 
         var number = (ulong)_random.NextInRange(1, 6);
@@ -148,7 +153,7 @@ internal sealed class CommandGenerator
     /// <summary>The principal of a user that existed at some time. It may have been revoked since.</summary>
     private Principal PickClientPrincipal(OrdoState state)
     {
-        if (state.Access.Users is { Count: > 0 } users)
+        if (state.AccessControl.Users is { Count: > 0 } users)
         {
             var user = users[_random.Next(users.Count)];
             _principals.Add(PickOneOf(user.TokenPrincipal, user.CertificatePrincipal));
@@ -187,7 +192,7 @@ internal sealed class CommandGenerator
     }
 
     /// <summary>A name that is a plain sequence at one time and a register at another.</summary>
-    private string PickTemporarySequenceName() => $"{NamePrefix}temporary.{_random.Next(2)}";
+    private string PickTemporarySequenceName() => $"{GeneratedNamePrefix}temporary.{_random.Next(2)}";
 
     private string PickPlainSequenceName() =>
         _random.NextBool(0.8) ? PickPermanentSequenceName("ids") : PickTemporarySequenceName();
@@ -239,7 +244,7 @@ internal sealed class CommandGenerator
             PickNumberFormat(),
             rule,
             IsChronological: _random.NextBool(0.5),
-            Start: PickOneOf(0, 1, 5),
+            StartId: PickOneOf(0, 1, 5),
             PeriodStartIds: _random.NextBool(0.3) ? starts : null
         );
     }
@@ -255,7 +260,7 @@ internal sealed class CommandGenerator
         }
 
         var earlier = _generatedIssueNumbersCommands[_random.Next(_generatedIssueNumbersCommands.Count)];
-        return (earlier.Name, earlier.Date);
+        return (earlier.RegisterName, earlier.DocumentDate);
     }
 
     private IssueNumbersCommand GenerateIssueNumbers()
@@ -278,7 +283,7 @@ internal sealed class CommandGenerator
         return new VoidNumberCommand(name, period?.LastFormattedNumber ?? "1", "generated");
     }
 
-    private Command GeneratePeriodCommand(OrdoState state, Func<string, string, Command> create)
+    private Command GenerateRegisterPeriodCommand(OrdoState state, Func<string, string, Command> create)
     {
         var (name, date) = PickRegisterAndDate();
         return create(name, GetPeriodName(state.Registers.DescribeRegister(name), date));
@@ -300,10 +305,16 @@ internal sealed class CommandGenerator
     {
         AccessRule[] rules = _random.NextBool(0.3)
             ? []
-            : [new(PickOneOf(Permission.Read, Permission.Write, Permission.Admin), PickOneOf("", "", NamePrefix))];
+            :
+            [
+                new(
+                    PickOneOf(Permission.Read, Permission.Write, Permission.Admin),
+                    PickOneOf("", "", GeneratedNamePrefix)
+                ),
+            ];
         var digest = Enumerable.Repeat((byte)_random.Next(256), PickOneOf(0, AccessUser.TokenHashBytes)).ToArray();
         return new SetAccessCommand(
-            $"{NamePrefix}user.{_random.Next(3)}",
+            $"{GeneratedNamePrefix}user.{_random.Next(3)}",
             digest,
             rules,
             OnlyIfNoUsers: _random.NextBool(0.1)
@@ -316,21 +327,21 @@ internal sealed class CommandGenerator
     // The releases below are those of an operator whose records are correct. Every statement about a permanent
     // sequence is true, so a repeated number is the cluster's fault.
 
-    private ReleaseFenceCommand GenerateSequenceFenceRelease()
+    private ReleaseFenceCommand GenerateSequenceRestoreFenceRelease()
     {
         if (_random.NextBool(0.4))
         {
             return _random.NextBool(0.7)
                 ? new ReleaseFenceCommand(PickTemporarySequenceName(), LastUsedId: PickOneOf(0, 0, 3, 120))
-                : new ReleaseFenceCommand(PickTemporarySequenceName(), SkipCount: 5);
+                : new ReleaseFenceCommand(PickTemporarySequenceName(), SkipIdCount: 5);
         }
 
         var name = PickPermanentSequenceName("ids");
         var last = _uniquenessChecker.GetLastIssuedNumber(name, date: default) + PickOneOf(0, 0, 2);
-        return new ReleaseFenceCommand(name, LastUsedId: last) { NeverUsed = last == 0 };
+        return new ReleaseFenceCommand(name, LastUsedId: last) { IsSequenceNeverUsed = last == 0 };
     }
 
-    private ReleaseFenceCommand GeneratePeriodFenceRelease(OrdoState state)
+    private ReleaseFenceCommand GeneratePeriodRestoreFenceRelease(OrdoState state)
     {
         var (name, date) = PickRegisterAndDate();
         var register = state.Registers.DescribeRegister(name);
@@ -344,29 +355,29 @@ internal sealed class CommandGenerator
         };
     }
 
-    private ReleaseFenceCommand GenerateBulkFenceRelease(OrdoState state)
+    private ReleaseFenceCommand GenerateBulkRestoreFenceRelease(OrdoState state)
     {
         var register = PickRegisterName();
         return _random.Next(4) switch
         {
             0 when _uniquenessChecker.CoversSequencesCreatedAfterBackup(state) => new ReleaseFenceCommand("")
             {
-                AllowNew = true,
+                AllowNewNamesOrPeriods = true,
             },
             1 when _uniquenessChecker.CoversPeriodsCreatedAfterBackup(state, register) => new ReleaseFenceCommand(
                 register
             )
             {
-                AllowNew = true,
+                AllowNewNamesOrPeriods = true,
             },
-            2 when _uniquenessChecker.IsBackupComplete => new ReleaseFenceCommand(""),
-            3 => new ReleaseFenceCommand("", SkipCount: Math.Max(1, _uniquenessChecker.MaxIdsIssuedAfterBackup)),
-            _ => GenerateSequenceFenceRelease(),
+            2 when _uniquenessChecker.BackupCoversAllIssuedNumbers => new ReleaseFenceCommand(""),
+            3 => new ReleaseFenceCommand("", SkipIdCount: Math.Max(1, _uniquenessChecker.MaxIdsIssuedAfterBackup)),
+            _ => GenerateSequenceRestoreFenceRelease(),
         };
     }
 
     private static string GetPeriodName(RegisterDescription? register, DateOnly date) =>
         register is null
             ? date.ToString("O", CultureInfo.InvariantCulture)
-            : register.Rule.GetPeriodName(register.Rule.GetPeriodStart(date));
+            : register.PeriodRule.GetPeriodName(register.PeriodRule.GetPeriodStart(date));
 }

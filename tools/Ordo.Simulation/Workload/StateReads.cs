@@ -20,14 +20,14 @@ internal static class StateReads
     public static IReadOnlyList<StateRead> All { get; } =
     [
         new("SequenceTable.List", (state, _) =>
-            JoinWithCommas(state.Sequences.List(CommandGenerator.NamePrefix, MaxListedNames))
+            JoinWithCommas(state.Sequences.List(CommandGenerator.GeneratedNamePrefix, MaxListedNames))
         ),
-        new("SequenceTable.ListFences", (state, _) => JoinWithCommas(state.Sequences.ListFences())),
+        new("SequenceTable.ListFences", (state, _) => JoinWithCommas(state.Sequences.ListActiveRestoreFences())),
         new("SequenceTable.TryGet", (state, random) =>
             $"{state.Sequences.TryGet(PickSequenceName(state, random), out var info)} {info}"
         ),
         new("SequenceTable.TryGetIdempotencyKeyInfo", (state, random) =>
-            $"{state.Sequences.TryGetIdempotencyKeyInfo(PickSequenceName(state, random), PickIdempotencyKey(random), state.TimeMs, out var key)} {key}"
+            $"{state.Sequences.TryGetIdempotencyKeyInfo(PickSequenceName(state, random), PickIdempotencyKey(random), state.ClusterTimeMs, out var key)} {key}"
         ),
         new("RegisterTable.DescribeRegister", DescribeRegister),
         new("RegisterTable.ReadPage", ReadRegister),
@@ -44,13 +44,15 @@ internal static class StateReads
         new("OrdoState.TryFindStoredResult", FindStoredResult),
         new("AccessTable.Users", (state, _) =>
             JoinWithCommas(
-                state.Access.Users.Select(user => $"{user.Name} {user.Id} {user.TokenId} {JoinWithCommas(user.Rules)}")
+                state.AccessControl.Users.Select(user =>
+                    $"{user.Name} {user.Id} {user.TokenId} {JoinWithCommas(user.Rules)}"
+                )
             )
         ),
         new("AccessTable.IsAllowed", (state, random) =>
             JoinWithCommas(
-                state.Access.Users.Select(user =>
-                    state.Access.IsAllowed(user.TokenPrincipal, Permission.Write, PickTopicName(random))
+                state.AccessControl.Users.Select(user =>
+                    state.AccessControl.IsAllowed(user.TokenPrincipal, Permission.Write, PickTopicName(random))
                 )
             )
         ),
@@ -60,7 +62,7 @@ internal static class StateReads
             JoinWithCommas(Enum.GetValues<QuotaResource>().Select(state.Quotas.GetFractionUsed))
         ),
         new("Counts", (state, _) =>
-            $"{state.Sequences.Count} {state.Registers.RetainedNumberCount} {state.IdempotencyKeyCount} {state.Topics.Count} {state.Topics.Bytes} {state.Sessions.Count} {state.Sessions.ResponseCount}"
+            $"{state.Sequences.Count} {state.Registers.RetainedNumberCount} {state.IdempotencyKeyCount} {state.Topics.Count} {state.Topics.TotalSizeBytes} {state.Sessions.Count} {state.Sessions.ResponseCount}"
         ),
     ];
 
@@ -74,13 +76,13 @@ internal static class StateReads
         JoinWithCommas(
             Enum.GetValues<QuotaResource>()
                 .SelectMany(resource =>
-                    state.Access.Users.Select(user => getForUser(resource, user)).Append(getForCluster(resource))
+                    state.AccessControl.Users.Select(user => getForUser(resource, user)).Append(getForCluster(resource))
                 )
         );
 
     private static string DescribeRegister(OrdoState state, SeededRandom random) =>
         state.Registers.DescribeRegister(PickSequenceName(state, random)) is { } register
-            ? $"{register.Rule} {JoinWithCommas(register.Formats)} {JoinWithCommas(register.Periods)}"
+            ? $"{register.PeriodRule} {JoinWithCommas(register.Formats)} {JoinWithCommas(register.Periods)}"
             : "";
 
     private static string ReadRegister(OrdoState state, SeededRandom random)
@@ -125,8 +127,10 @@ internal static class StateReads
     private static string PickSequenceName(OrdoState state, SeededRandom random)
     {
         var sequences = state
-            .Sequences.List(CommandGenerator.NamePrefix, MaxListedNames)
-            .TakeWhile(sequence => sequence.Name.StartsWith(CommandGenerator.NamePrefix, StringComparison.Ordinal))
+            .Sequences.List(CommandGenerator.GeneratedNamePrefix, MaxListedNames)
+            .TakeWhile(sequence =>
+                sequence.Name.StartsWith(CommandGenerator.GeneratedNamePrefix, StringComparison.Ordinal)
+            )
             .ToList();
         return sequences.Count == 0 ? "missing" : sequences[random.Next(sequences.Count)].Name;
     }
@@ -137,9 +141,14 @@ internal static class StateReads
 
     /// <summary>The ID of a session is the position at which it was opened, so a recent position may be one.</summary>
     private static SessionRequestId PickSessionRequestId(OrdoState state, SeededRandom random) =>
-        new((ulong)Math.Max(1, (long)state.Position - random.Next(50)), RequestNumber: 1, LowestPendingNumber: 1);
+        new(
+            (ulong)Math.Max(1, (long)state.Position - random.Next(50)),
+            RequestNumber: 1,
+            LowestPendingRequestNumber: 1
+        );
 
-    private static string FormatTopic(TopicDescription? topic) => $"{topic} {JoinWithCommas(topic?.Consumers)}";
+    private static string FormatTopic(TopicDescription? topic) =>
+        $"{topic} {JoinWithCommas(topic?.NextOffsetByConsumer)}";
 
     private static string JoinWithCommas(IEnumerable? values) => string.Join(", ", values?.Cast<object>() ?? []);
 }

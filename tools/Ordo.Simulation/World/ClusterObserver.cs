@@ -23,7 +23,7 @@ internal sealed class ClusterObserver(SimulationWorld world)
         public Membership? Membership { get; set; }
 
         /// <summary>The member leads and has delivered nothing in its term.</summary>
-        public bool IsNewLeader { get; set; }
+        public bool IsLeaderAwaitingFirstApply { get; set; }
     }
 
     /// <summary>Raised when a member has become leader.</summary>
@@ -54,11 +54,11 @@ internal sealed class ClusterObserver(SimulationWorld world)
     /// <summary>A member's directory counts as the cluster's.</summary>
     public void OnBootstrapped(MemberProcess process)
     {
-        if (process.Host is { HasSwappedDirectory: true, IsDirectoryRolledBack: false })
+        if (process.Host is { HasSwappedDataDirectory: true, IsDirectoryRolledBack: false })
         {
             throw new InvariantViolationException(
                 "EmptiedDirectory",
-                $"M{process.Id} takes part with a directory that was emptied"
+                $"M{process.MemberId} takes part with a directory that was emptied"
             );
         }
     }
@@ -70,7 +70,7 @@ internal sealed class ClusterObserver(SimulationWorld world)
         {
             throw new InvariantViolationException(
                 "RollbackDetection",
-                $"M{from.Id} takes part with M{to.Id}, and one of them has an older copy of its directory"
+                $"M{from.MemberId} takes part with M{to.MemberId}, and one of them has an older copy of its directory"
             );
         }
     }
@@ -85,18 +85,18 @@ internal sealed class ClusterObserver(SimulationWorld world)
 
         var raft = recovered.RaftState;
         world.Counters.RestartsFromSnapshot += raft.SnapshotIndex.Value > 0 ? 1 : 0;
-        _observedMembers[process.Id] = new ObservedMemberState { AppliedIndex = raft.SnapshotIndex };
-        _checkers.Durability.OnRecovered(
-            process.IdWithGeneration,
+        _observedMembers[process.MemberId] = new ObservedMemberState { AppliedIndex = raft.SnapshotIndex };
+        _checkers.DurabilityChecker.OnRecovered(
+            process.MemberIdWithGeneration,
             raft.SnapshotIndex,
             raft.Entries.Span,
-            _checkers.StateMachineSafety
+            _checkers.StateMachineSafetyChecker
         );
-        _checkers.StateConsistency.CheckHash(process.Id, recovered.State.Position, recovered.State.Hash);
+        _checkers.StateConsistencyChecker.CheckHash(process.MemberId, recovered.State.Position, recovered.State.Hash);
     }
 
     /// <summary>A process is gone.</summary>
-    public void OnProcessEnded(MemberProcess process) => _observedMembers.Remove(process.Id);
+    public void OnProcessEnded(MemberProcess process) => _observedMembers.Remove(process.MemberId);
 
     /// <summary>A record is written, its flush runs.</summary>
     public void OnFlushStarting(MemberProcess process) => FlushStarting?.Invoke(process);
@@ -106,14 +106,18 @@ internal sealed class ClusterObserver(SimulationWorld world)
     {
         if (!process.Host.IsDirectoryRolledBack)
         {
-            _checkers.Durability.OnFlushed(process.IdWithGeneration, batch.PrevLogIndex, batch.Entries.Span);
+            _checkers.DurabilityChecker.OnFlushed(
+                process.MemberIdWithGeneration,
+                batch.PrevLogIndex,
+                batch.Entries.Span
+            );
         }
     }
 
     /// <summary>A snapshot of the leader is durable.</summary>
     public void OnSnapshotInstalled(MemberProcess process, LogIndex index)
     {
-        _checkers.Durability.OnSnapshotInstalled(process.IdWithGeneration, index);
+        _checkers.DurabilityChecker.OnSnapshotInstalled(process.MemberIdWithGeneration, index);
         SnapshotInstalled?.Invoke(process);
     }
 
@@ -125,7 +129,7 @@ internal sealed class ClusterObserver(SimulationWorld world)
             return;
         }
 
-        var observed = _observedMembers[process.Id];
+        var observed = _observedMembers[process.MemberId];
         ObserveRole(process, member, observed);
         if (observed.Membership != member.Raft.Membership)
         {
@@ -133,9 +137,9 @@ internal sealed class ClusterObserver(SimulationWorld world)
             _checkers.MembershipChangeChecker.OnMembershipObserved(observed.Membership);
         }
 
-        ObserveLog(process.Id, effects.RecordToPersist?.Batch);
+        ObserveLog(process.MemberId, effects.RecordToPersist?.PersistBatch);
         ObserveAppliedEntries(process, member, observed);
-        _checkers.StateConsistency.CheckHash(process.Id, member.State.Position, member.State.Hash);
+        _checkers.StateConsistencyChecker.CheckHash(process.MemberId, member.State.Position, member.State.Hash);
         ObserveVotes(process, effects);
     }
 
@@ -147,14 +151,23 @@ internal sealed class ClusterObserver(SimulationWorld world)
             return;
         }
 
-        world.Trace.WriteLine($"M{process.Id} is {raft.Role} in term {raft.Term}");
+        world.Trace.WriteLine($"M{process.MemberId} is {raft.Role} in term {raft.Term}");
         observed.Role = raft.Role;
-        observed.IsNewLeader = raft.Role == RaftRole.Leader;
+        observed.IsLeaderAwaitingFirstApply = raft.Role == RaftRole.Leader;
         if (raft.Role == RaftRole.Leader)
         {
             world.Counters.LeadersElected++;
-            _checkers.ElectionSafety.OnBecameLeader(raft.Term, process.IdWithGeneration, member.Incarnation);
-            _checkers.StateMachineSafety.OnBecameLeader(process.Id, raft.Term, raft.LastCompactedIndex, raft.TermAt);
+            _checkers.ElectionSafetyChecker.OnBecameLeader(
+                raft.Term,
+                process.MemberIdWithGeneration,
+                member.Incarnation
+            );
+            _checkers.StateMachineSafetyChecker.OnBecameLeader(
+                process.MemberId,
+                raft.Term,
+                raft.LastCompactedIndex,
+                raft.TermAt
+            );
             BecameLeader?.Invoke(process);
         }
     }
@@ -169,7 +182,7 @@ internal sealed class ClusterObserver(SimulationWorld world)
         var previousTerm = batch.PrevLogTerm;
         foreach (ref readonly var entry in batch.Entries.Span)
         {
-            _checkers.LogMatching.OnEntryAppended(member, entry, previousTerm);
+            _checkers.LogMatchingChecker.OnEntryAppended(member, entry, previousTerm);
             previousTerm = entry.Term;
         }
     }
@@ -181,9 +194,9 @@ internal sealed class ClusterObserver(SimulationWorld world)
     private void ObserveAppliedEntries(MemberProcess process, Member member, ObservedMemberState observed)
     {
         var raft = member.Raft;
-        if (member.AppliedIndex > observed.AppliedIndex && observed.IsNewLeader)
+        if (member.AppliedIndex > observed.AppliedIndex && observed.IsLeaderAwaitingFirstApply)
         {
-            observed.IsNewLeader = false;
+            observed.IsLeaderAwaitingFirstApply = false;
             FirstEntryAppliedAsLeader?.Invoke(process);
         }
 
@@ -193,7 +206,7 @@ internal sealed class ClusterObserver(SimulationWorld world)
             index += 1
         )
         {
-            _checkers.OnEntryApplied(process.Id, raft.EntryAt(index), world.EventQueue.Now);
+            _checkers.OnEntryApplied(process.MemberId, raft.EntryAt(index), world.EventQueue.Now);
         }
 
         observed.AppliedIndex = member.AppliedIndex;
@@ -206,11 +219,15 @@ internal sealed class ClusterObserver(SimulationWorld world)
             switch (message)
             {
                 case VoteReply { Granted: true } vote:
-                    _checkers.ElectionSafety.OnVoted(vote.Term, process.IdWithGeneration, to);
+                    _checkers.ElectionSafetyChecker.OnVoted(vote.Term, process.MemberIdWithGeneration, to);
                     VoteGranted?.Invoke(process, to);
                     break;
                 case VoteRequest request:
-                    _checkers.ElectionSafety.OnVoted(request.Term, process.IdWithGeneration, process.IdWithGeneration);
+                    _checkers.ElectionSafetyChecker.OnVoted(
+                        request.Term,
+                        process.MemberIdWithGeneration,
+                        process.MemberIdWithGeneration
+                    );
                     break;
             }
         }

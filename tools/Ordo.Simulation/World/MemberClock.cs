@@ -13,7 +13,7 @@ internal sealed class MemberClock(Instant start)
     /// </summary>
     private const long WallClockStartMs = 1_790_812_800_000;
 
-    private const long Million = 1_000_000;
+    private const long PartsPerMillionScale = 1_000_000;
 
     private Instant _baseWorldTime;
     private Instant _baseLocalTime = start;
@@ -28,7 +28,9 @@ internal sealed class MemberClock(Instant start)
     public Instant ToLocalTime(Instant worldTime) =>
         new(
             _baseLocalTime.Microseconds
-                + (worldTime.Microseconds - _baseWorldTime.Microseconds) * (Million + _driftPartsPerMillion) / Million
+                + (worldTime.Microseconds - _baseWorldTime.Microseconds)
+                    * (PartsPerMillionScale + _driftPartsPerMillion)
+                    / PartsPerMillionScale
         );
 
     /// <summary>
@@ -36,12 +38,12 @@ internal sealed class MemberClock(Instant start)
     /// </summary>
     public Instant ToWorldTime(Instant localTime)
     {
-        var rate = Million + _driftPartsPerMillion;
+        var rate = PartsPerMillionScale + _driftPartsPerMillion;
         var elapsed = Math.Min(
             localTime.Microseconds - _baseLocalTime.Microseconds,
-            Instant.DistantFuture.Microseconds / (2 * Million)
+            Instant.DistantFuture.Microseconds / (2 * PartsPerMillionScale)
         );
-        return new Instant(_baseWorldTime.Microseconds + ((elapsed * Million + rate - 1) / rate));
+        return new Instant(_baseWorldTime.Microseconds + ((elapsed * PartsPerMillionScale + rate - 1) / rate));
     }
 
     /// <summary>What the wall clock shows.</summary>

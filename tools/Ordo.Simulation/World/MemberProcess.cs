@@ -22,7 +22,7 @@ internal sealed class MemberProcess
     private readonly SimulationWorld _world;
     private readonly SeededRandom _random;
     private readonly Dictionary<long, RequestAttempt> _pendingAttempts = [];
-    private readonly List<Action> _deferredActions = [];
+    private readonly List<Action> _actionsDeferredWhilePaused = [];
     private List<MemberInput> _inbox = [];
     private List<MemberInput> _stepInputs = [];
     private MemberStorage? _storage;
@@ -40,10 +40,10 @@ internal sealed class MemberProcess
         BootstrapMachine = LoadBootstrapMachine();
     }
 
-    public MemberId Id => Host.MemberId;
+    public MemberId MemberId => Host.MemberId;
 
     /// <summary>The same with its life.</summary>
-    public MemberId IdWithGeneration => BootstrapMachine.Identity.MemberIdWithGeneration;
+    public MemberId MemberIdWithGeneration => BootstrapMachine.Identity.MemberIdWithGeneration;
 
     public SimulatedHost Host { get; }
 
@@ -66,13 +66,13 @@ internal sealed class MemberProcess
     public bool CanHandshake => !HasEnded && !IsPaused;
 
     /// <summary>What the disk of this process says of another member.</summary>
-    public IncarnationRecord GetPeerIncarnation(MemberId member) =>
-        _logWorker?.FlushedMetadata.GetPeerIncarnation(member) ?? default;
+    public IncarnationRecord GetPeerIncarnationRecord(MemberId member) =>
+        _logWorker?.FlushedMetadata.GetPeerIncarnationRecord(member) ?? default;
 
     /// <summary>What this process greets a peer with.</summary>
-    public Handshake BeginHandshake(MemberId peer) =>
+    public Handshake CreateOutgoingHandshake(MemberId peer) =>
         LimitHandshakeToFeatureLevel(
-            BootstrapMachine.CreateOutgoingHandshake(peer, Member?.Metadata.GetPeerIncarnation(peer))
+            BootstrapMachine.CreateOutgoingHandshake(peer, Member?.Metadata.GetPeerIncarnationRecord(peer))
         ) with
         {
             MaxFeatureLevel = Host.SupportedFeatureLevel,
@@ -82,7 +82,7 @@ internal sealed class MemberProcess
     private Handshake LimitHandshakeToFeatureLevel(Handshake handshake) =>
         handshake with
         {
-            IsCorrupt = handshake.IsCorrupt && Host.SupportedFeatureLevel >= FeatureLevel.Restores,
+            IsCorrupt = handshake.IsCorrupt && Host.SupportedFeatureLevel >= FeatureLevel.BackupRestores,
         };
 
     /// <summary>Takes a peer's greeting, and gives why the connection is of no use.</summary>
@@ -141,14 +141,14 @@ internal sealed class MemberProcess
     /// <summary>Starts: the peers are dialed, and the log is read once the cluster is formed.</summary>
     public void Start()
     {
-        _world.Trace.WriteLine($"M{Id} starts, {BootstrapMachine.State}");
+        _world.Trace.WriteLine($"M{MemberId} starts, {BootstrapMachine.State}");
         if (!TryRunDiskOperation(() => SaveIdentity(Host.Disk, BootstrapMachine.Identity)))
         {
             return;
         }
 
         OnBootstrapStateChanged();
-        if (_world.BackendFactory is null)
+        if (_world.LogBackendFactory is null)
         {
             _world.Network.OnProcessStarted(this);
         }
@@ -201,12 +201,12 @@ internal sealed class MemberProcess
     /// <summary>Hands a client's request to the member.</summary>
     public void SubmitRequest(RequestAttempt attempt, MemberInput input)
     {
-        _pendingAttempts[attempt.AttemptNumber] = attempt;
+        _pendingAttempts[attempt.AttemptId] = attempt;
         PostInput(input);
     }
 
     /// <summary>A client has its answer.</summary>
-    public void RemovePendingAttempt(RequestAttempt attempt) => _pendingAttempts.Remove(attempt.AttemptNumber);
+    public void RemovePendingAttempt(RequestAttempt attempt) => _pendingAttempts.Remove(attempt.AttemptId);
 
     /// <summary>
     /// Lets something happen in this process after a span of the world's time; not at all when it has ended, later when
@@ -254,7 +254,7 @@ internal sealed class MemberProcess
         {
             throw new InvariantViolationException(
                 "NoUnexpectedStop",
-                $"M{Id} stops without a reason: {failure.Message}",
+                $"M{MemberId} stops without a reason: {failure.Message}",
                 failure
             );
         }
@@ -274,8 +274,8 @@ internal sealed class MemberProcess
         }
 
         IsPaused = false;
-        var deferred = _deferredActions.ToArray();
-        _deferredActions.Clear();
+        var deferred = _actionsDeferredWhilePaused.ToArray();
+        _actionsDeferredWhilePaused.Clear();
         foreach (var action in deferred)
         {
             RunOrDeferWhilePaused(action);
@@ -318,7 +318,7 @@ internal sealed class MemberProcess
 
     private BootstrapMachine LoadBootstrapMachine()
     {
-        IReadOnlyList<MemberId> members = _world.BackendFactory is null
+        IReadOnlyList<MemberId> members = _world.LogBackendFactory is null
             ? _world.MemberIds
             : [.. _world.MemberIds, BootstrapMachine.ExternalBackendMemberId];
         var identity =
@@ -326,17 +326,17 @@ internal sealed class MemberProcess
                 ? ClusterConfigurationCodec.TryReadDirectoryIdentity(bytes)
                     ?? throw new InvariantViolationException(
                         "NoUnexpectedStop",
-                        $"the identity of M{Id} cannot be read"
+                        $"the identity of M{MemberId} cannot be read"
                     )
-            : _world.BackendFactory is not null
-                ? BootstrapMachine.CreateExternalBackendIdentity(
+            : _world.LogBackendFactory is not null
+                ? BootstrapMachine.CreateExternalBackendDirectoryIdentity(
                     "simulated",
                     members,
-                    new DirectoryIdentity(Id, _world.NewGuid(), Configuration: null)
+                    new DirectoryIdentity(MemberId, _world.NewGuid(), Configuration: null)
                 )
             : _world.Profile.BootstrapsByClusterName && !Host.HasReplacementDisk
-                ? BootstrapMachine.CreateNamedClusterIdentity("simulated", _world.MemberIds, Id)
-            : new DirectoryIdentity(Id, _world.NewGuid(), Configuration: null);
+                ? BootstrapMachine.CreateNamedClusterDirectoryIdentity("simulated", _world.MemberIds, MemberId)
+            : new DirectoryIdentity(MemberId, _world.NewGuid(), Configuration: null);
         return new BootstrapMachine(members, identity, bootstrap: !Host.HasReplacementDisk, _world.NewGuid());
     }
 
@@ -356,7 +356,7 @@ internal sealed class MemberProcess
         {
             _storage = MemberStorage.Open(
                 Host.Disk,
-                new StorageIdentity(BootstrapMachine.Identity.Configuration!.ClusterId, Id),
+                new StorageIdentity(BootstrapMachine.Identity.Configuration!.ClusterId, MemberId),
                 _world.Profile.CreateWalOptions(),
                 (uint)_random.NextUInt64(),
                 IncarnationRecord.GetBaseIncarnation(BootstrapMachine.Identity.MemberIdWithGeneration)
@@ -365,7 +365,7 @@ internal sealed class MemberProcess
         catch (CorruptFileException exception) when (Host.IsDiskCorrupt && BootstrapMachine.TryRequestReplacement())
         {
             _world.Counters.CorruptionsAtStartup++;
-            _world.Trace.WriteLine($"M{Id} asks for a new directory: {exception.Summary}");
+            _world.Trace.WriteLine($"M{MemberId} asks for a new directory: {exception.Summary}");
         }
     }
 
@@ -388,9 +388,9 @@ internal sealed class MemberProcess
             _random.NextUInt64(),
             CurrentStepTime
         );
-        LogBackend = _world.BackendFactory?.Invoke(this, storage.RecoveredState);
+        LogBackend = _world.LogBackendFactory?.Invoke(this, storage.RecoveredState);
         _world.Trace.WriteLine(
-            $"M{Id} runs as boot {Member.Incarnation} in term {Member.Raft.Term}, log ..{Member.Raft.LastIndex}"
+            $"M{MemberId} runs as boot {Member.Incarnation} in term {Member.Raft.Term}, log ..{Member.Raft.LastIndex}"
         );
         ScheduleStep();
     }
@@ -470,7 +470,7 @@ internal sealed class MemberProcess
         {
             throw new InvariantViolationException(
                 "NoUnexpectedStop",
-                $"M{Id} stops by itself: {exception.Message}",
+                $"M{MemberId} stops by itself: {exception.Message}",
                 exception
             );
         }
@@ -490,9 +490,9 @@ internal sealed class MemberProcess
             _logWorker!.EnqueueWrite(record);
         }
 
-        foreach (var (to, message) in effects.MessagesToSend.Where(message => message.To.Value != Id.Value)) // Nobody reaches an earlier life of itself.
+        foreach (var (to, message) in effects.MessagesToSend.Where(message => message.To.Value != MemberId.Value)) // Nobody reaches an earlier life of itself.
         {
-            _world.Network[Id, to.WithoutGeneration].Send(this, to, message);
+            _world.Network[MemberId, to.WithoutGeneration].Send(this, to, message);
         }
     }
 
@@ -500,7 +500,9 @@ internal sealed class MemberProcess
     {
         if (effects.RecordToPersist is { } record)
         {
-            PostInput(new PersistedInput(record.Batch.PersistId, Member!.FlushedRecordNumber, HasFreeSpace: true));
+            PostInput(
+                new PersistedInput(record.PersistBatch.PersistId, Member!.FlushedRecordNumber, HasFreeSpace: true)
+            );
         }
 
         foreach (
@@ -554,7 +556,7 @@ internal sealed class MemberProcess
 
         if (IsPaused)
         {
-            _deferredActions.Add(action);
+            _actionsDeferredWhilePaused.Add(action);
         }
         else
         {

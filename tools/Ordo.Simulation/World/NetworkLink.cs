@@ -21,19 +21,19 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
     private bool _buffersMessagesWhileCut;
 
     /// <summary>The member that dials and sends.</summary>
-    public MemberId From { get; } = from;
+    public MemberId SourceMemberId { get; } = from;
 
     /// <summary>The member that is dialed.</summary>
-    public MemberId To { get; } = to;
+    public MemberId TargetMemberId { get; } = to;
 
     /// <summary>Whether nothing gets through.</summary>
     public bool IsCut { get; private set; }
 
     private sealed class Connection(MemberProcess dialer, MemberProcess acceptor)
     {
-        public MemberProcess Dialer { get; } = dialer;
+        public MemberProcess DialingProcess { get; } = dialer;
 
-        public MemberProcess Acceptor { get; } = acceptor;
+        public MemberProcess AcceptingProcess { get; } = acceptor;
 
         public bool IsClosed { get; set; }
 
@@ -72,7 +72,7 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
         if (_connection is { } connection)
         {
             CloseConnection(connection);
-            world.EventQueue.ScheduleAfter(PickDelay(), () => Redial(connection.Dialer, InitialRedialDelay));
+            world.EventQueue.ScheduleAfter(PickDelay(), () => Redial(connection.DialingProcess, InitialRedialDelay));
             NotifyDisconnected(connection);
         }
     }
@@ -80,7 +80,7 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
     /// <summary>Breaks the connection when its two ends may not talk to each other any more.</summary>
     public void ResetConnectionUnlessAllowed(Func<MemberProcess, MemberProcess, bool> isAllowed)
     {
-        if (_connection is { } connection && !isAllowed(connection.Dialer, connection.Acceptor))
+        if (_connection is { } connection && !isAllowed(connection.DialingProcess, connection.AcceptingProcess))
         {
             ResetConnection();
         }
@@ -91,12 +91,15 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
     /// </summary>
     public void OnProcessEnded(MemberProcess process, bool closesConnections)
     {
-        if (_connection is not { } connection || (connection.Dialer != process && connection.Acceptor != process))
+        if (
+            _connection is not { } connection
+            || (connection.DialingProcess != process && connection.AcceptingProcess != process)
+        )
         {
             return;
         }
 
-        if (connection.Dialer == process)
+        if (connection.DialingProcess == process)
         {
             _connection = null; // What it sent before its end may still arrive.
             if (closesConnections && !IsCut)
@@ -104,10 +107,10 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
                 world.EventQueue.ScheduleAfter(PickDelay(), () => NotifyDisconnected(connection));
             }
         }
-        else if (closesConnections && network.CanCommunicate(From, To))
+        else if (closesConnections && network.CanCommunicate(SourceMemberId, TargetMemberId))
         {
             CloseConnection(connection);
-            world.EventQueue.ScheduleAfter(PickDelay(), () => Redial(connection.Dialer, InitialRedialDelay));
+            world.EventQueue.ScheduleAfter(PickDelay(), () => Redial(connection.DialingProcess, InitialRedialDelay));
         }
     }
 
@@ -117,8 +120,8 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
     {
         if (
             _connection is not { } connection
-            || connection.Dialer != sender
-            || connection.Acceptor.IdWithGeneration != to
+            || connection.DialingProcess != sender
+            || connection.AcceptingProcess.MemberIdWithGeneration != to
         )
         {
             return;
@@ -173,7 +176,7 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
 
     private void Deliver(Connection connection, byte[] frame)
     {
-        if (connection.IsClosed || connection.Acceptor.HasEnded)
+        if (connection.IsClosed || connection.AcceptingProcess.HasEnded)
         {
             return;
         }
@@ -195,11 +198,16 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
             || MessageCodec.TryRead(payload) is not { } message
         )
         {
-            throw new InvariantViolationException("Codec", $"a message from {From} to {To} cannot be read");
+            throw new InvariantViolationException(
+                "Codec",
+                $"a message from {SourceMemberId} to {TargetMemberId} cannot be read"
+            );
         }
 
-        world.Trace.WriteLine($"M{To} <- M{From} {message}");
-        connection.Acceptor.PostInput(new PeerMessageInput(connection.Dialer.IdWithGeneration, message));
+        world.Trace.WriteLine($"M{TargetMemberId} <- M{SourceMemberId} {message}");
+        connection.AcceptingProcess.PostInput(
+            new PeerMessageInput(connection.DialingProcess.MemberIdWithGeneration, message)
+        );
     }
 
     private void Dial(MemberProcess dialer, TimeSpan redialDelay)
@@ -212,15 +220,15 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
             }
 
             if (
-                network.CanCommunicate(From, To)
-                && world.GetHost(To).Process is { CanHandshake: true } acceptor
+                network.CanCommunicate(SourceMemberId, TargetMemberId)
+                && world.GetHost(TargetMemberId).Process is { CanHandshake: true } acceptor
                 && TryHandshake(dialer, acceptor)
             )
             {
                 _connection = new Connection(dialer, acceptor);
-                world.Trace.WriteLine($"M{From} is connected to M{To}");
+                world.Trace.WriteLine($"M{SourceMemberId} is connected to M{TargetMemberId}");
                 ClusterObserver.OnConnected(dialer, acceptor);
-                dialer.PostInput(new PeerConnectedInput(acceptor.IdWithGeneration));
+                dialer.PostInput(new PeerConnectedInput(acceptor.MemberIdWithGeneration));
                 return;
             }
 
@@ -243,8 +251,12 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
     /// </summary>
     private bool TryHandshake(MemberProcess dialer, MemberProcess acceptor)
     {
-        var acceptorRejection = acceptor.HandleHandshake(RoundTripThroughCodec(dialer.BeginHandshake(To)));
-        var dialerRejection = dialer.HandleHandshake(RoundTripThroughCodec(acceptor.BeginHandshake(From)));
+        var acceptorRejection = acceptor.HandleHandshake(
+            RoundTripThroughCodec(dialer.CreateOutgoingHandshake(TargetMemberId))
+        );
+        var dialerRejection = dialer.HandleHandshake(
+            RoundTripThroughCodec(acceptor.CreateOutgoingHandshake(SourceMemberId))
+        );
         return acceptorRejection is null && dialerRejection is null && !dialer.HasEnded && !acceptor.HasEnded;
     }
 
@@ -269,9 +281,11 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
     /// </summary>
     private void NotifyDisconnected(Connection connection)
     {
-        if (!connection.Acceptor.HasEnded && _connection is null)
+        if (!connection.AcceptingProcess.HasEnded && _connection is null)
         {
-            connection.Acceptor.PostInput(new PeerDisconnectedInput(connection.Dialer.IdWithGeneration));
+            connection.AcceptingProcess.PostInput(
+                new PeerDisconnectedInput(connection.DialingProcess.MemberIdWithGeneration)
+            );
         }
     }
 

@@ -37,7 +37,7 @@ internal sealed record NetworkProfile(
     }
 
     /// <summary>The same network in a bad hour.</summary>
-    public NetworkProfile Degrade(SeededRandom random) =>
+    public NetworkProfile CreateDegradedCopy(SeededRandom random) =>
         this with
         {
             MaxDelay = MaxDelay + random.NextInRange(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(40)),

@@ -64,7 +64,7 @@ internal sealed class SimulatedHost
     /// What a disk that lies will have after the next loss of power, and how far that goes: it says that it flushes,
     /// and does not.
     /// </summary>
-    public (MemoryDisk Disk, IncarnationRecord Newest)? DurableStateWhileFlushesIgnored { get; set; }
+    public (MemoryDisk Disk, IncarnationRecord Newest)? DiskCopyFromLastRealFlush { get; set; }
 
     /// <summary>Whether an error of the disk was asked for, so that a member may stop because of one.</summary>
     public bool IsDiskErrorInjected { get; set; }
@@ -79,7 +79,7 @@ internal sealed class SimulatedHost
     public Action? OnDiskFailed { get; set; }
 
     /// <summary>Whether another directory than the member's own is mounted: an empty one, or an older copy.</summary>
-    public bool HasSwappedDirectory => _originalDisk is not null;
+    public bool HasSwappedDataDirectory => _originalDisk is not null;
 
     /// <summary>
     /// Whether the disk is not the one that the member began with: its directory joins the cluster when that says so.
@@ -249,7 +249,7 @@ internal sealed class SimulatedHost
             KillProcess(); // The error that waits for its moment goes with the process.
         }
 
-        if (HasSwappedDirectory)
+        if (HasSwappedDataDirectory)
         {
             RestoreOriginalDirectory();
         }

@@ -10,7 +10,7 @@ namespace Ordo.Simulation;
 internal sealed class SimulatedLogWorker
 {
     private readonly SimulationWorld _world;
-    private readonly MemberProcess _process;
+    private readonly MemberProcess _memberProcess;
     private readonly MemberStorage _storage;
     private readonly SeededRandom _random;
     private readonly LogWorker _worker;
@@ -22,10 +22,10 @@ internal sealed class SimulatedLogWorker
     public SimulatedLogWorker(SimulationWorld world, MemberProcess process, MemberStorage storage)
     {
         _world = world;
-        _process = process;
+        _memberProcess = process;
         _storage = storage;
         FlushedMetadata = storage.RecoveredState.Metadata;
-        _random = world.CreateRandom($"log {process.Id} {world.Counters.ProcessStarts}");
+        _random = world.CreateRandom($"log {process.MemberId} {world.Counters.ProcessStarts}");
         _worker = new LogWorker(storage, process.PostInput);
     }
 
@@ -44,7 +44,7 @@ internal sealed class SimulatedLogWorker
     /// <summary>
     /// The member stops as it is asked to: what was given is written, and sealed. False when the process ended of it.
     /// </summary>
-    public bool Drain() => _process.TryRunDiskOperation(_worker.Drain);
+    public bool Drain() => _memberProcess.TryRunDiskOperation(_worker.Drain);
 
     private void Enqueue(LogJob job)
     {
@@ -60,7 +60,7 @@ internal sealed class SimulatedLogWorker
         _isBusy = true;
         var segmentsBefore = _storage.LogSegmentCount;
         var nextAction = LogWorkerAction.Continue;
-        if (!_process.TryRunDiskOperation(() => nextAction = _worker.Step()))
+        if (!_memberProcess.TryRunDiskOperation(() => nextAction = _worker.Step()))
         {
             return;
         }
@@ -70,14 +70,14 @@ internal sealed class SimulatedLogWorker
         switch (nextAction)
         {
             case LogWorkerAction.Flush:
-                _world.Observer.OnFlushStarting(_process);
-                _process.ScheduleDiskOperation(PickFlushLatency(), Flush);
+                _world.Observer.OnFlushStarting(_memberProcess);
+                _memberProcess.ScheduleDiskOperation(PickFlushLatency(), Flush);
                 break;
             case LogWorkerAction.Wait:
                 WaitForWork();
                 break;
             default:
-                _process.ScheduleDiskOperation(PickFlushLatency(), Step);
+                _memberProcess.ScheduleDiskOperation(PickFlushLatency(), Step);
                 break;
         }
     }
@@ -85,18 +85,18 @@ internal sealed class SimulatedLogWorker
     private void Flush()
     {
         LogRecord? flushed = null;
-        if (!_process.TryRunDiskOperation(() => flushed = _worker.Flush()))
+        if (!_memberProcess.TryRunDiskOperation(() => flushed = _worker.Flush()))
         {
             return;
         }
 
         _world.Counters.Flushes++;
         FlushedMetadata = flushed!.Metadata;
-        _world.Observer.OnFlushed(_process, flushed.Batch);
+        _world.Observer.OnFlushed(_memberProcess, flushed.PersistBatch);
         UpdateCounters();
 
         // Until the thread comes round to preparing for later, the next record may be there.
-        _process.ScheduleDiskOperation(_random.NextInRange(TimeSpan.Zero, PickFlushLatency()), Step);
+        _memberProcess.ScheduleDiskOperation(_random.NextInRange(TimeSpan.Zero, PickFlushLatency()), Step);
     }
 
     /// <summary>Steps again after the rest, unless a job comes before.</summary>
@@ -106,7 +106,7 @@ internal sealed class SimulatedLogWorker
         var waitId = ++_lastWaitId;
         if (_worker.WaitTime != Timeout.InfiniteTimeSpan)
         {
-            _process.ScheduleAction(_worker.WaitTime, () =>
+            _memberProcess.ScheduleAction(_worker.WaitTime, () =>
             {
                 if (!_isBusy && waitId == _lastWaitId)
                 {
@@ -124,6 +124,6 @@ internal sealed class SimulatedLogWorker
     }
 
     private TimeSpan PickFlushLatency() =>
-        _process.Host.DiskLatencyFactor
-        * _random.NextInRange(_world.Profile.FlushLatency.Min, _world.Profile.FlushLatency.Max);
+        _memberProcess.Host.DiskLatencyFactor
+        * _random.NextInRange(_world.Profile.FlushLatencyRange.Min, _world.Profile.FlushLatencyRange.Max);
 }

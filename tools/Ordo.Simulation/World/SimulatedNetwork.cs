@@ -27,22 +27,24 @@ internal sealed class SimulatedNetwork
     public NetworkLink this[MemberId from, MemberId to] => _links[(from, to)];
 
     /// <summary>All links that start at a member.</summary>
-    public IEnumerable<NetworkLink> GetLinksFrom(MemberId member) => _links.Values.Where(link => link.From == member);
+    public IEnumerable<NetworkLink> GetLinksFrom(MemberId member) =>
+        _links.Values.Where(link => link.SourceMemberId == member);
 
     /// <summary>All links that end at a member.</summary>
-    public IEnumerable<NetworkLink> GetLinksTo(MemberId member) => _links.Values.Where(link => link.To == member);
+    public IEnumerable<NetworkLink> GetLinksTo(MemberId member) =>
+        _links.Values.Where(link => link.TargetMemberId == member);
 
     /// <summary>
     /// A process runs: it dials its peers, and what was connected to an earlier life of it finds out.
     /// </summary>
     public void OnProcessStarted(MemberProcess process)
     {
-        foreach (var link in GetLinksFrom(process.Id))
+        foreach (var link in GetLinksFrom(process.MemberId))
         {
             link.Dial(process);
         }
 
-        foreach (var link in GetLinksTo(process.Id))
+        foreach (var link in GetLinksTo(process.MemberId))
         {
             link.ResetConnection();
         }
@@ -51,12 +53,16 @@ internal sealed class SimulatedNetwork
     /// <summary>A member knows of a newer roster: its connections to others end.</summary>
     public void OnConfigurationChanged(MemberProcess process, ClusterConfiguration configuration)
     {
-        foreach (var link in _links.Values.Where(link => link.From == process.Id || link.To == process.Id))
+        foreach (
+            var link in _links.Values.Where(link =>
+                link.SourceMemberId == process.MemberId || link.TargetMemberId == process.MemberId
+            )
+        )
         {
             link.ResetConnectionUnlessAllowed(
                 (dialer, acceptor) =>
                     configuration.Members.Any(entry =>
-                        entry.Id == (dialer == process ? acceptor : dialer).IdWithGeneration
+                        entry.Id == (dialer == process ? acceptor : dialer).MemberIdWithGeneration
                     )
             );
         }
@@ -68,7 +74,11 @@ internal sealed class SimulatedNetwork
     /// </summary>
     public void OnProcessEnded(MemberProcess process, bool closesConnections)
     {
-        foreach (var link in _links.Values.Where(link => link.From == process.Id || link.To == process.Id))
+        foreach (
+            var link in _links.Values.Where(link =>
+                link.SourceMemberId == process.MemberId || link.TargetMemberId == process.MemberId
+            )
+        )
         {
             link.OnProcessEnded(process, closesConnections);
         }

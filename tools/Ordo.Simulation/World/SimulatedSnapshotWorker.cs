@@ -4,15 +4,15 @@ using Ordo.Replication;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Does the jobs of the product's <see cref="SnapshotJobs"/> in simulated time, one after the other.
+/// Does the jobs of the product's <see cref="SnapshotJobFactory"/> in simulated time, one after the other.
 /// </summary>
 internal sealed class SimulatedSnapshotWorker
 {
     private readonly SimulationWorld _world;
-    private readonly MemberProcess _process;
+    private readonly MemberProcess _memberProcess;
     private readonly SeededRandom _random;
-    private readonly SnapshotJobs _snapshotJobs;
-    private readonly Queue<Action> _queue = new();
+    private readonly SnapshotJobFactory _snapshotJobs;
+    private readonly Queue<Action> _jobQueue = new();
     private bool _isBusy;
 
     public SimulatedSnapshotWorker(
@@ -23,9 +23,9 @@ internal sealed class SimulatedSnapshotWorker
     )
     {
         _world = world;
-        _process = process;
-        _random = world.CreateRandom($"snapshots {process.Id} {world.Counters.ProcessStarts}");
-        _snapshotJobs = new SnapshotJobs(storage, logWorker.ReleaseSegmentsUpTo, OnJobResult);
+        _memberProcess = process;
+        _random = world.CreateRandom($"snapshots {process.MemberId} {world.Counters.ProcessStarts}");
+        _snapshotJobs = new SnapshotJobFactory(storage, logWorker.ReleaseSegmentsUpTo, OnJobResult);
     }
 
     /// <summary>Starts what a turn asks for.</summary>
@@ -33,7 +33,7 @@ internal sealed class SimulatedSnapshotWorker
     {
         foreach (var job in _snapshotJobs.GetReadJobs(effects).Concat(_snapshotJobs.GetWriteJobs(effects)))
         {
-            _queue.Enqueue(job);
+            _jobQueue.Enqueue(job);
         }
 
         if (!_isBusy)
@@ -44,15 +44,15 @@ internal sealed class SimulatedSnapshotWorker
 
     private void RunNextJob()
     {
-        _isBusy = _queue.TryDequeue(out var job);
+        _isBusy = _jobQueue.TryDequeue(out var job);
         if (_isBusy)
         {
             var delay =
-                _process.Host.DiskLatencyFactor
+                _memberProcess.Host.DiskLatencyFactor
                 * _random.NextInRange(TimeSpan.FromMicroseconds(100), TimeSpan.FromMilliseconds(20));
-            _process.ScheduleDiskOperation(delay, () =>
+            _memberProcess.ScheduleDiskOperation(delay, () =>
             {
-                if (_process.TryRunDiskOperation(job!))
+                if (_memberProcess.TryRunDiskOperation(job!))
                 {
                     RunNextJob();
                 }
@@ -70,17 +70,17 @@ internal sealed class SimulatedSnapshotWorker
                 break;
             case SnapshotSavedInput saved:
                 counters.SnapshotsSaved++;
-                _process.LogBackend?.OnSnapshotSaved(saved.Index);
-                _world.Trace.WriteLine($"M{_process.Id} has a snapshot at {saved.Index}");
+                _memberProcess.LogBackend?.OnSnapshotSaved(saved.Index);
+                _world.Trace.WriteLine($"M{_memberProcess.MemberId} has a snapshot at {saved.Index}");
                 break;
-            case CorruptionInput corruption when _process.Host.IsDiskCorrupt:
+            case CorruptionInput corruption when _memberProcess.Host.IsDiskCorrupt:
                 counters.CorruptionsWhileRunning++;
-                _world.Trace.WriteLine($"M{_process.Id} writes anew what is damaged: {corruption.Summary}");
+                _world.Trace.WriteLine($"M{_memberProcess.MemberId} writes anew what is damaged: {corruption.Summary}");
                 break;
             case CorruptionInput corruption:
                 throw new InvariantViolationException(
                     "NoUnexpectedStop",
-                    $"M{_process.Id} takes a sound disk for a damaged one: {corruption.Summary}"
+                    $"M{_memberProcess.MemberId} takes a sound disk for a damaged one: {corruption.Summary}"
                 );
             case SnapshotOpenedInput:
                 counters.SnapshotsSent++;
@@ -90,11 +90,11 @@ internal sealed class SimulatedSnapshotWorker
                 break;
             case SnapshotInstalledInput installed:
                 counters.SnapshotsInstalled++;
-                _world.Trace.WriteLine($"M{_process.Id} has the leader's snapshot at {installed.Index}");
-                _world.Observer.OnSnapshotInstalled(_process, installed.Index);
+                _world.Trace.WriteLine($"M{_memberProcess.MemberId} has the leader's snapshot at {installed.Index}");
+                _world.Observer.OnSnapshotInstalled(_memberProcess, installed.Index);
                 break;
         }
 
-        _process.PostInput(input);
+        _memberProcess.PostInput(input);
     }
 }

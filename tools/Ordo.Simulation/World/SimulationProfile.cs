@@ -45,15 +45,15 @@ internal sealed record SimulationProfile
     public required int MaxAppendBytes { get; init; }
 
     /// <summary>The shortest election time-out; the longest is twice that.</summary>
-    public required TimeSpan ElectionTimeout { get; init; }
+    public required TimeSpan MinElectionTimeout { get; init; }
 
     /// <summary>What may be switched off of Raft's protections beyond the paper.</summary>
-    public required bool PreVote { get; init; }
+    public required bool UsePreVote { get; init; }
 
-    /// <summary>See <see cref="PreVote"/>.</summary>
-    public required bool CheckQuorum { get; init; }
+    /// <summary>See <see cref="UsePreVote"/>.</summary>
+    public required bool UseCheckQuorum { get; init; }
 
-    /// <summary>See <see cref="PreVote"/>.</summary>
+    /// <summary>See <see cref="UsePreVote"/>.</summary>
     public required bool UseConflictHints { get; init; }
 
     /// <summary>Whether a closed connection of the leader starts an election at once.</summary>
@@ -63,7 +63,7 @@ internal sealed record SimulationProfile
     public required NetworkProfile NetworkProfile { get; init; }
 
     /// <summary>How long a flush takes, without faults.</summary>
-    public required (TimeSpan Min, TimeSpan Max) FlushLatency { get; init; }
+    public required (TimeSpan Min, TimeSpan Max) FlushLatencyRange { get; init; }
 
     /// <summary>How many clients there are.</summary>
     public required int ClientCount { get; init; }
@@ -98,7 +98,7 @@ internal sealed record SimulationProfile
     /// Over links slower than this, a log is not searched entry by entry for the place where it agrees: it takes
     /// minutes.
     /// </summary>
-    private static readonly TimeSpan MaxDelayWithoutConflictHints = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan MaxNetworkDelayWithoutConflictHints = TimeSpan.FromMilliseconds(2);
 
     /// <summary>Draws the profile of a seed, the theme of its faults too if none is given.</summary>
     public static SimulationProfile CreateRandom(SeededRandom random, string? themeName)
@@ -110,7 +110,7 @@ internal sealed record SimulationProfile
         var bootstrapsByClusterName = random.NextBool(0.2);
         return new SimulationProfile
         {
-            MemberCount = theme.MemberCount
+            MemberCount = theme.RequiredMemberCount
                 ?? (
                     random.Next(20) switch
                     {
@@ -132,18 +132,18 @@ internal sealed record SimulationProfile
                 : random.NextBool(0.4) ? 40
                 : 1000,
             MaxAppendBytes = theme.StressesElections || random.NextBool(0.2) ? 1 : (int)random.NextInRange(200, 20_000),
-            ElectionTimeout = theme.ElectionTimeout
+            MinElectionTimeout = theme.ElectionTimeoutOverride
                 ?? random.NextInRange(TimeSpan.FromMilliseconds(120), TimeSpan.FromMilliseconds(300)),
-            PreVote = random.NextBool(theme.StressesElections ? 0.4 : 0.9),
-            CheckQuorum = random.NextBool(theme.StressesSnapshots ? 0.5 : 0.9),
+            UsePreVote = random.NextBool(theme.StressesElections ? 0.4 : 0.9),
+            UseCheckQuorum = random.NextBool(theme.StressesSnapshots ? 0.5 : 0.9),
             UseConflictHints =
                 !network.PreservesOrder
-                || network.MaxDelay > MaxDelayWithoutConflictHints
+                || network.MaxDelay > MaxNetworkDelayWithoutConflictHints
                 || bootstrapsByClusterName
                 || random.NextBool(0.7), // Without hints, the way back goes one by one.
             FastElectionOnDisconnect = random.NextBool(0.85),
             NetworkProfile = network,
-            FlushLatency = fastFlush
+            FlushLatencyRange = fastFlush
                 ? (TimeSpan.FromMicroseconds(60), TimeSpan.FromMicroseconds(400))
                 : (TimeSpan.FromMicroseconds(500), TimeSpan.FromMilliseconds(15)),
             ClientCount = (int)random.NextInRange(6, 14),
@@ -168,15 +168,15 @@ internal sealed record SimulationProfile
             MaxPendingCommands = MaxPendingCommands,
             QuotaCapacity = Quotas.Default with { MaxTopicBytes = TopicQuotaBytes },
             MaxForwardedBatchBytes = Math.Max(MaxAppendBytes, MaxCommandBytes),
-            Raft = new RaftOptions
+            RaftOptions = new RaftOptions
             {
                 Self = identity.MemberIdWithGeneration,
                 Voters = identity.Configuration!.Membership.Voters,
-                ElectionTimeoutMin = ElectionTimeout,
-                ElectionTimeoutMax = 2 * ElectionTimeout,
-                HeartbeatInterval = ElectionTimeout / 6,
-                PreVote = PreVote,
-                CheckQuorum = CheckQuorum,
+                ElectionTimeoutMin = MinElectionTimeout,
+                ElectionTimeoutMax = 2 * MinElectionTimeout,
+                HeartbeatInterval = MinElectionTimeout / 6,
+                PreVote = UsePreVote,
+                CheckQuorum = UseCheckQuorum,
                 UseConflictHints = UseConflictHints,
                 FastElectionStagger = FastElectionOnDisconnect ? TimeSpan.FromMilliseconds(30) : TimeSpan.Zero,
                 MaxAppendBytes = MaxAppendBytes,
@@ -184,7 +184,7 @@ internal sealed record SimulationProfile
                 MaxPersistBatchBytes = SegmentBytes / 4,
                 SnapshotChunkBytes = Math.Max(256, SegmentBytes / 8),
                 MaxAppliedEntriesPerStep = MaxAppliedEntriesPerStep,
-                SnapshotRetryDelay = 2 * ElectionTimeout,
+                SnapshotRetryDelay = 2 * MinElectionTimeout,
             },
         };
 
@@ -194,6 +194,6 @@ internal sealed record SimulationProfile
         {
             SegmentBytes = SegmentBytes,
             MaxPayloadBytes = SegmentBytes / 2,
-            ReserveBytes = SegmentBytes / 8,
+            DiskFullReserveBytes = SegmentBytes / 8,
         };
 }

@@ -5,8 +5,8 @@ namespace Ordo.Simulation;
 
 /// <summary>What a restored cluster starts with.</summary>
 /// <param name="Configuration">Its first configuration, in which only member 1 votes.</param>
-/// <param name="State">Its first state.</param>
-internal sealed record RestoredClusterState(ClusterConfiguration Configuration, InMemoryBackup State);
+/// <param name="Backup">Its first state.</param>
+internal sealed record RestoredClusterState(ClusterConfiguration Configuration, InMemoryBackup Backup);
 
 // The generated workload, and the clusters that are restored from its backups.
 internal sealed partial class SimulationWorld
@@ -68,7 +68,7 @@ internal sealed partial class SimulationWorld
             Trace.WriteLine($"RESTORE {restore} from the backup at position {state.Position}");
             uniquenessChecker.OnRestore(state);
             var others = MemberIds.Skip(1).Select(member => member.Value);
-            var now = DateTimeOffset.FromUnixTimeMilliseconds(state.TimeMs);
+            var now = DateTimeOffset.FromUnixTimeMilliseconds(state.ClusterTimeMs);
             var configuration = ClusterRestore.InitializeState(
                 state,
                 MemberIds[0],
@@ -121,7 +121,7 @@ internal sealed partial class SimulationWorld
             firstHost.Disk,
             firstHost.MemberId,
             initialState.Configuration,
-            initialState.State.LoadState(),
+            initialState.Backup.LoadState(),
             Profile.CreateWalOptions(),
             (uint)_random.NextUInt64()
         );

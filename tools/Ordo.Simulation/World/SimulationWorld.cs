@@ -26,7 +26,7 @@ internal sealed partial class SimulationWorld
     private readonly SeededRandom _random;
     private readonly List<SimulatedClient> _clients = [];
     private readonly List<Action> _finalChecks = [];
-    private long _lastAttemptNumber;
+    private long _lastAttemptId;
 
     public SimulationWorld(ulong seed, string? theme = null, TextWriter? trace = null)
         : this(seed, SimulationProfile.CreateRandom(CreateRandom(seed, "profile"), theme), trace) { }
@@ -43,7 +43,7 @@ internal sealed partial class SimulationWorld
         RestoredClusterState? restored = null
     )
     {
-        BackendFactory = backendFactory;
+        LogBackendFactory = backendFactory;
         _seed = seed;
         _traceSink = trace;
         _random = CreateRandom("world");
@@ -85,7 +85,7 @@ internal sealed partial class SimulationWorld
     public SimulatedNetwork Network { get; }
 
     /// <summary>What orders in the place of the members; null when they do that themselves.</summary>
-    public Func<MemberProcess, RecoveredState, ISimulatedLogBackend>? BackendFactory { get; }
+    public Func<MemberProcess, RecoveredState, ISimulatedLogBackend>? LogBackendFactory { get; }
 
     public FaultScheduler FaultScheduler { get; }
 
@@ -112,7 +112,7 @@ internal sealed partial class SimulationWorld
         _random.NextInRange(TimeSpan.FromMicroseconds(20), TimeSpan.FromMicroseconds(300));
 
     /// <summary>A number for the next attempt of a client.</summary>
-    public long NextAttemptNumber() => ++_lastAttemptNumber;
+    public long NextAttemptId() => ++_lastAttemptId;
 
     /// <summary>An id that nothing else has, of version 4 as all that are drawn (RFC 9562, §5.4).</summary>
     public Guid NewGuid()
@@ -142,7 +142,7 @@ internal sealed partial class SimulationWorld
         }
 
         FaultScheduler.ScheduleFaults(FaultsStartAt, FaultsEndAt);
-        if (BackendFactory is null && CreateRandom("members").NextBool(0.4))
+        if (LogBackendFactory is null && CreateRandom("members").NextBool(0.4))
         {
             MembershipFaults.ScheduleFaults(FaultsStartAt, FaultsEndAt);
         }
@@ -152,7 +152,7 @@ internal sealed partial class SimulationWorld
         FaultScheduler.HealAll();
         Checkers.ClusterTimeChecker.SetFaultsEndTime(EventQueue.Now + TimeSpan.FromSeconds(2));
         RunUntil(DiskHangStartsAt);
-        if (WaitForReplacedMembers())
+        if (WaitUntilReplacedMembersAreVoters())
         {
             CheckProgressWithHungDisk();
         }
@@ -164,7 +164,7 @@ internal sealed partial class SimulationWorld
         _finalChecks.ForEach(check => check());
         CheckFinalTopics();
         CheckFinalRegisters();
-        Checkers.ExactlyOnce.CheckFinalState();
+        Checkers.ExactlyOnceChecker.CheckFinalState();
         Checkers.ClusterTimeChecker.CheckFinalState();
         if (Profile.HasRandomCommandClients)
         {
@@ -175,9 +175,9 @@ internal sealed partial class SimulationWorld
     /// <summary>Lets the members meet, and starts them.</summary>
     public void BootstrapCluster()
     {
-        if (BackendFactory is null && !Profile.BootstrapsByHandshake && !Profile.BootstrapsByClusterName)
+        if (LogBackendFactory is null && !Profile.BootstrapsByHandshake && !Profile.BootstrapsByClusterName)
         {
-            foreach (var identity in BootstrapMachine.CreateClusterIdentities(NewGuid(), MemberIds, NewGuid))
+            foreach (var identity in BootstrapMachine.CreateDirectoryIdentities(NewGuid(), MemberIds, NewGuid))
             {
                 MemberProcess.SaveIdentity(GetHost(identity.Member).Disk, identity);
             }
@@ -220,8 +220,8 @@ internal sealed partial class SimulationWorld
         {
             var next = Profile.ClientCount + 1;
             _clients.AddRange([
-                new ConsumerClient(this, next, SimulatedClient.TopicWithRetention),
-                new ConsumerClient(this, next + 1, SimulatedClient.ShortLivedTopic),
+                new ConsumerClient(this, next, SimulatedClient.RetentionTopicName),
+                new ConsumerClient(this, next + 1, SimulatedClient.ShortLivedTopicName),
                 new TopicReplicaClient(this, next + 2),
                 new TopicReplicaClient(this, next + 3),
             ]);
@@ -248,7 +248,7 @@ internal sealed partial class SimulationWorld
     /// member must still catch up after the clients have stopped, which <see cref="WaitForConvergence"/> checks.
     /// </remarks>
     /// <returns>Whether all members vote.</returns>
-    private bool WaitForReplacedMembers()
+    private bool WaitUntilReplacedMembersAreVoters()
     {
         var deadline = EventQueue.Now + ConvergenceTimeout;
         while (MembershipFaults.ActiveFaultCount > 0 && EventQueue.Now < deadline)
@@ -290,7 +290,11 @@ internal sealed partial class SimulationWorld
         }
 
         RunUntil(until);
-        LivenessChecker.CheckProgressDuringFault(kind.Name, EventQueue.Now - LastResponseAt, Profile.ElectionTimeout);
+        LivenessChecker.CheckProgressDuringFault(
+            kind.Name,
+            EventQueue.Now - LastResponseAt,
+            Profile.MinElectionTimeout
+        );
         heal?.Invoke();
     }
 
@@ -314,12 +318,15 @@ internal sealed partial class SimulationWorld
     private void WaitForConvergence()
     {
         var deadline = EventQueue.Now + ConvergenceTimeout;
-        while (EventQueue.Now < deadline && !Checkers.Liveness.HasConverged(CountUnfinishedWork(), GetAppliedIndexes()))
+        while (
+            EventQueue.Now < deadline
+            && !Checkers.LivenessChecker.HasConverged(CountUnfinishedWork(), GetAppliedIndexes())
+        )
         {
             RunUntil(EventQueue.Now + TimeSpan.FromMilliseconds(100));
         }
 
-        Checkers.Liveness.CheckConverged(CountUnfinishedWork(), GetAppliedIndexes());
+        Checkers.LivenessChecker.CheckConverged(CountUnfinishedWork(), GetAppliedIndexes());
     }
 
     /// <summary>Each member has every message that is kept, up to the last one.</summary>
@@ -330,7 +337,9 @@ internal sealed partial class SimulationWorld
             foreach (
                 var topic in topics
                     .List(after: "", limit: 100)
-                    .Where(topic => !topic.Name.StartsWith(CommandGenerator.NamePrefix, StringComparison.Ordinal))
+                    .Where(topic =>
+                        !topic.Name.StartsWith(CommandGenerator.GeneratedNamePrefix, StringComparison.Ordinal)
+                    )
             )
             {
                 var cursor = new TopicCursor(topic.Id, topic.FirstOffset);

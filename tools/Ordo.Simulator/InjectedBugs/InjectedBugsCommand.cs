@@ -44,10 +44,10 @@ internal static partial class InjectedBugsCommand
 
     private static bool InjectAndDetect(TemporarySourceTree tree, InjectedBug bug, TextWriter output)
     {
-        if (!tree.ApplyPatch(bug.PatchFile))
+        if (!tree.ApplyPatch(bug.PatchPath))
         {
             output.WriteLine(
-                $"{bug.Name, -40} NOT APPLIED: the sources have changed, make the patch anew: {bug.PatchFile}"
+                $"{bug.Name, -40} NOT APPLIED: the sources have changed, make the patch anew: {bug.PatchPath}"
             );
             return false;
         }
@@ -55,7 +55,7 @@ internal static partial class InjectedBugsCommand
         var caught = tree.BuildSimulator() is { } error
             ? ReportFailure(output, bug, $"NOT BUILT:\n{error}")
             : RunSeeds(tree, bug, output);
-        tree.ApplyPatch(bug.PatchFile, reverse: true);
+        tree.ApplyPatch(bug.PatchPath, reverse: true);
         return caught;
     }
 
@@ -77,7 +77,7 @@ internal static partial class InjectedBugsCommand
         var seed = ulong.Parse(match.Groups["seed"].Value);
         var line =
             $"{bug.Name, -40} {seed, 5} {stopwatch.Elapsed.TotalSeconds, 5:F1} s  {match.Value["FAILED ".Length..]}";
-        if (SimulationRun.Run(seed, bug.FaultThemeName).Violation is { } violation)
+        if (SimulationResult.RunSeed(seed, bug.FaultThemeName).Violation is { } violation)
         {
             return ReportFailure(output, bug, $"seed {seed} fails without the bug too: {violation.Message}");
         }

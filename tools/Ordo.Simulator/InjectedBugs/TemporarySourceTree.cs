@@ -20,19 +20,19 @@ internal sealed class TemporarySourceTree : IDisposable
         "tools/Ordo.Simulator",
     ];
 
-    private readonly string _root = Directory.CreateTempSubdirectory("ordo-injected-bugs-").FullName;
+    private readonly string _rootDirectory = Directory.CreateTempSubdirectory("ordo-injected-bugs-").FullName;
 
     public TemporarySourceTree()
     {
         foreach (var name in CopiedPaths)
         {
-            CopyRecursively(Path.Combine(Repository.Root, name), Path.Combine(_root, name));
+            CopyRecursively(Path.Combine(Repository.Root, name), Path.Combine(_rootDirectory, name));
         }
     }
 
     /// <summary>The simulator, once it is built.</summary>
     public string SimulatorPath =>
-        Path.Combine(_root, "artifacts", "bin", "Ordo.Simulator", "release", "Ordo.Simulator");
+        Path.Combine(_rootDirectory, "artifacts", "bin", "Ordo.Simulator", "release", "Ordo.Simulator");
 
     /// <summary>Applies a patch, or takes it back. False when it does not fit.</summary>
     public bool ApplyPatch(string patch, bool reverse = false) =>
@@ -54,7 +54,7 @@ internal sealed class TemporarySourceTree : IDisposable
     {
         var startInfo = new ProcessStartInfo(program, arguments)
         {
-            WorkingDirectory = _root,
+            WorkingDirectory = _rootDirectory,
             UseShellExecute = false,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
@@ -68,7 +68,7 @@ internal sealed class TemporarySourceTree : IDisposable
         return process.ExitCode;
     }
 
-    public void Dispose() => Directory.Delete(_root, recursive: true);
+    public void Dispose() => Directory.Delete(_rootDirectory, recursive: true);
 
     private static void CopyRecursively(string from, string to)
     {

@@ -10,7 +10,7 @@ internal sealed class RunTotals
     private const int MinSeedsForCoverageCheck = 100;
 
     /// <summary>Events without which a run shows too little.</summary>
-    public static readonly string[] RequiredCounters =
+    public static readonly string[] RequiredCounterNames =
     [
         nameof(SimulationCounters.RestartsFromSnapshot),
         nameof(SimulationCounters.Restores),
@@ -37,7 +37,7 @@ internal sealed class RunTotals
     private readonly Dictionary<string, int> _violationCounts = [];
     private readonly Stopwatch _stopwatch = Stopwatch.StartNew();
     private TimeSpan _simulatedTime;
-    private TimeSpan _lastProgressAt;
+    private TimeSpan _lastProgressReportAt;
 
     /// <summary>How many seeds have ended.</summary>
     public int SeedCount { get; private set; }
@@ -64,7 +64,7 @@ internal sealed class RunTotals
     public double SpeedupOverRealTime => SimulatedTime / Elapsed;
 
     /// <summary>Takes the result of a seed.</summary>
-    public void Add(SimulationRun run)
+    public void Add(SimulationResult run)
     {
         lock (_lock)
         {
@@ -96,7 +96,7 @@ internal sealed class RunTotals
                 .. FaultKind.All.Select(kind => kind.Name).Where(name => !_faultCounts.ContainsKey(name)),
                 .. _counters
                     .GetAll()
-                    .Where(counter => counter.Count == 0 && RequiredCounters.Contains(counter.Name))
+                    .Where(counter => counter.Count == 0 && RequiredCounterNames.Contains(counter.Name))
                     .Select(counter => counter.Name),
             ];
 
@@ -105,8 +105,8 @@ internal sealed class RunTotals
     {
         lock (_lock)
         {
-            var isDue = Elapsed - _lastProgressAt >= ProgressInterval;
-            _lastProgressAt = isDue ? Elapsed : _lastProgressAt;
+            var isDue = Elapsed - _lastProgressReportAt >= ProgressInterval;
+            _lastProgressReportAt = isDue ? Elapsed : _lastProgressReportAt;
             return isDue;
         }
     }

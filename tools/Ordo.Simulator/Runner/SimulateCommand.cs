@@ -63,11 +63,11 @@ internal static class SimulateCommand
             : 0;
     }
 
-    private static SimulationRun RunSeed(SimulateOptions options, ulong seed, TextWriter output)
+    private static SimulationResult RunSeed(SimulateOptions options, ulong seed, TextWriter output)
     {
         var run = options.WritesTrace
             ? RunWithTrace(options, seed, output)
-            : SimulationRun.Run(seed, options.FaultThemeName);
+            : SimulationResult.RunSeed(seed, options.FaultThemeName);
         if (run.Violation is not null && !options.WritesTrace && !options.StopsAtFailure)
         {
             ReplayFailedSeed(options, run, output);
@@ -80,7 +80,7 @@ internal static class SimulateCommand
         return run;
     }
 
-    private static void ReplayFailedSeed(SimulateOptions options, SimulationRun failed, TextWriter output)
+    private static void ReplayFailedSeed(SimulateOptions options, SimulationResult failed, TextWriter output)
     {
         var theme = options.FaultThemeName is null ? "" : $" --theme '{options.FaultThemeName}'";
         var lines = new StringWriter();
@@ -97,11 +97,11 @@ internal static class SimulateCommand
         TextWriter.Synchronized(output).Write(lines);
     }
 
-    private static SimulationRun RunWithTrace(SimulateOptions options, ulong seed, TextWriter output)
+    private static SimulationResult RunWithTrace(SimulateOptions options, ulong seed, TextWriter output)
     {
         var file = Path.Combine(Repository.CreateArtifactsDirectory("simulator"), $"seed-{seed}.txt");
         using var trace = new StreamWriter(file);
-        var run = SimulationRun.Run(seed, options.FaultThemeName, trace);
+        var run = SimulationResult.RunSeed(seed, options.FaultThemeName, trace);
         TextWriter.Synchronized(output).WriteLine($"  trace: {file}");
         return run;
     }

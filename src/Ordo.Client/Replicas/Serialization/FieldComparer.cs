@@ -13,8 +13,8 @@ namespace Ordo.Client;
 internal sealed class FieldComparer
 {
     private readonly bool _isComparingCommands;
-    private readonly Stack<(object Original, object Copy, StateField? Owner)> _pending = new();
-    private readonly HashSet<(object, object)> _visited = new(new PairComparer());
+    private readonly Stack<(object Original, object Copy, StateField? Owner)> _pendingPairs = new();
+    private readonly HashSet<(object, object)> _visitedPairs = new(new PairComparer());
     private readonly Dictionary<object, object> _copyByOriginal = new(ReferenceEqualityComparer.Instance);
     private readonly HashSet<object> _copies = new(ReferenceEqualityComparer.Instance);
     private (StateField? Owner, string Reason)? _difference;
@@ -36,7 +36,7 @@ internal sealed class FieldComparer
     private string? FindDifference(object original, object? copy)
     {
         CompareOrEnqueue(original, copy, owner: null);
-        while (_difference is null && _pending.TryPop(out var next))
+        while (_difference is null && _pendingPairs.TryPop(out var next))
         {
             Compare(next.Original, next.Copy, next.Owner);
         }
@@ -59,7 +59,7 @@ internal sealed class FieldComparer
         }
         else if (TypeShape.ForType(original.GetType()) is not { IsScalar: true, HasReferenceIdentity: false })
         {
-            _pending.Push((original, copy, owner));
+            _pendingPairs.Push((original, copy, owner));
         }
         else if (!ScalarSerializer.AreEqual(original, copy))
         {
@@ -135,7 +135,7 @@ internal sealed class FieldComparer
     {
         if (_isComparingCommands || IsImmutableValue(original, shape))
         {
-            return _visited.Add((original, copy));
+            return _visitedPairs.Add((original, copy));
         }
 
         var isFirstVisit = _copyByOriginal.TryAdd(original, copy);

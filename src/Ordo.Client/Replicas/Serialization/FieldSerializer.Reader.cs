@@ -10,11 +10,11 @@ internal sealed partial class FieldSerializer
         // A level of the graph takes up to two levels of JSON: an object, and the array of its items.
         private static readonly JsonDocumentOptions Options = new() { MaxDepth = (2 * MaxDepth) + 4 };
 
-        private readonly Dictionary<int, object> _objects = [];
-        private readonly Dictionary<string, Type?> _types = [];
+        private readonly Dictionary<int, object> _objectsById = [];
+        private readonly Dictionary<string, Type?> _typesByName = [];
 
         /// <summary>Sets and dictionaries are filled last, because a key in a cycle is incomplete until then.</summary>
-        private readonly List<Action> _deferredFills = [];
+        private readonly List<Action> _deferredCollectionFills = [];
 
         public object? Read(ReadOnlyMemory<byte> data)
         {
@@ -22,11 +22,11 @@ internal sealed partial class FieldSerializer
             var root = ReadValue(document.RootElement[0], serializer._rootType, owner: null);
             foreach (var postponed in document.RootElement.EnumerateArray().Skip(1))
             {
-                var value = _objects[postponed.GetProperty(ReferenceProperty).GetInt32()];
+                var value = _objectsById[postponed.GetProperty(ReferencePropertyName).GetInt32()];
                 ReadFields(postponed, value, TypeShape.ForType(value.GetType()), owner: null);
             }
 
-            _deferredFills.ForEach(fill => fill());
+            _deferredCollectionFills.ForEach(fill => fill());
             return root;
         }
 
@@ -42,25 +42,25 @@ internal sealed partial class FieldSerializer
                 return ReadScalar(json, TypeShape.ForType(declaredType), owner);
             }
 
-            if (json.TryGetProperty(ReferenceProperty, out var reference))
+            if (json.TryGetProperty(ReferencePropertyName, out var reference))
             {
-                return _objects.GetValueOrDefault(reference.GetInt32())
+                return _objectsById.GetValueOrDefault(reference.GetInt32())
                     ?? throw CreateDeserializationException(
                         owner,
                         "an immutable collection or a comparer is part of a cycle"
                     );
             }
 
-            if (json.TryGetProperty(StaticProperty, out var name))
+            if (json.TryGetProperty(StaticInstancePropertyName, out var name))
             {
                 return serializer._staticInstancesByName.GetValueOrDefault(name.GetString()!)
                     ?? throw CreateDeserializationException(owner, $"the static field {name} does not exist");
             }
 
-            var shape = ReadShape(json, declaredType, owner);
+            var shape = ReadTypeShape(json, declaredType, owner);
             if (shape.IsScalar)
             {
-                var content = json.TryGetProperty(ValueProperty, out var found) ? found : json;
+                var content = json.TryGetProperty(ValuePropertyName, out var found) ? found : json;
                 return RegisterObjectId(json, ReadScalar(content, shape, owner)!);
             }
 
@@ -74,21 +74,21 @@ internal sealed partial class FieldSerializer
             return value;
         }
 
-        private TypeShape ReadShape(JsonElement json, Type declaredType, StateField? owner)
+        private TypeShape ReadTypeShape(JsonElement json, Type declaredType, StateField? owner)
         {
             var expected = TypeShape.ForType(declaredType).Type;
             var type = expected;
-            if (json.TryGetProperty(TypeProperty, out var property))
+            if (json.TryGetProperty(TypePropertyName, out var property))
             {
                 var name = property.GetString()!;
-                if (!_types.TryGetValue(name, out var found))
+                if (!_typesByName.TryGetValue(name, out var found))
                 {
-                    if (_types.Count == MaxTypes)
+                    if (_typesByName.Count == MaxTypes)
                     {
                         throw CreateDeserializationException(owner, $"the checkpoint names more than {MaxTypes} types");
                     }
 
-                    _types[name] = found = serializer.FindType(name);
+                    _typesByName[name] = found = serializer.FindType(name);
                 }
 
                 type = found
@@ -122,13 +122,13 @@ internal sealed partial class FieldSerializer
 
         private object ReadCollection(JsonElement json, CollectionShape collection, StateField? owner)
         {
-            if (!json.TryGetProperty(ItemsProperty, out var savedItems))
+            if (!json.TryGetProperty(ItemsPropertyName, out var savedItems))
             {
                 throw CreateDeserializationException(owner, "the saved value is not a collection");
             }
 
             var arguments = new object?[collection.ConstructorArgumentTypes.Length];
-            if (json.TryGetProperty(ArgumentsProperty, out var savedArguments))
+            if (json.TryGetProperty(ArgumentsPropertyName, out var savedArguments))
             {
                 arguments =
                 [
@@ -161,7 +161,7 @@ internal sealed partial class FieldSerializer
 
             if (collection is { UsesComparer: true, IsImmutable: false })
             {
-                _deferredFills.Add(() => collection.AddItems(value, items));
+                _deferredCollectionFills.Add(() => collection.AddItems(value, items));
                 return value;
             }
 
@@ -179,7 +179,7 @@ internal sealed partial class FieldSerializer
                         ReadValue(property.Value, field.FieldInfo.FieldType, field.GetFieldForErrorMessage(owner))
                     );
                 }
-                else if (property.Name is not (IdProperty or ReferenceProperty or TypeProperty))
+                else if (property.Name is not (IdPropertyName or ReferencePropertyName or TypePropertyName))
                 {
                     throw CreateDeserializationException(
                         owner,
@@ -191,9 +191,9 @@ internal sealed partial class FieldSerializer
 
         private object RegisterObjectId(JsonElement json, object value)
         {
-            if (json.TryGetProperty(IdProperty, out var id))
+            if (json.TryGetProperty(IdPropertyName, out var id))
             {
-                _objects[id.GetInt32()] = value;
+                _objectsById[id.GetInt32()] = value;
             }
 
             return value;

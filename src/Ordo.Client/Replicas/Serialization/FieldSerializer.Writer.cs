@@ -40,7 +40,7 @@ internal sealed partial class FieldSerializer
             while (_deferredObjects.TryDequeue(out var next))
             {
                 json.WriteStartObject();
-                json.WriteNumber(ReferenceProperty, _objectIds[next.Value]);
+                json.WriteNumber(ReferencePropertyName, _objectIds[next.Value]);
                 WriteFields(next.Value, TypeShape.ForType(next.Value.GetType()), next.Owner, depth: 0);
                 json.WriteEndObject();
             }
@@ -80,7 +80,7 @@ internal sealed partial class FieldSerializer
                             shape,
                             "its name is too complex, or no declared type is from its assembly"
                         );
-                    json.WriteString(TypeProperty, name);
+                    json.WriteString(TypePropertyName, name);
                 }
 
                 WriteContent(value, shape, owner, depth);
@@ -94,15 +94,15 @@ internal sealed partial class FieldSerializer
         {
             if (_objectIds.TryGetValue(value, out var id))
             {
-                json.WriteNumber(ReferenceProperty, id);
+                json.WriteNumber(ReferencePropertyName, id);
                 return true;
             }
 
             if (serializer._staticNamesByInstance.TryGetValue(value, out var name))
             {
-                if (shape.Fields.All(IsConstant))
+                if (shape.Fields.All(IsReadOnlyScalar))
                 {
-                    json.WriteString(StaticProperty, name);
+                    json.WriteString(StaticInstancePropertyName, name);
                     return true;
                 }
 
@@ -113,12 +113,12 @@ internal sealed partial class FieldSerializer
                 }
             }
 
-            json.WriteNumber(IdProperty, _objectIds.Count);
+            json.WriteNumber(IdPropertyName, _objectIds.Count);
             _objectIds.Add(value, _objectIds.Count);
             return false;
         }
 
-        private static bool IsConstant(StateField field) =>
+        private static bool IsReadOnlyScalar(StateField field) =>
             field.FieldInfo.IsInitOnly
             && TypeShape.ForType(field.FieldInfo.FieldType) is { IsScalar: true, HasReferenceIdentity: false };
 
@@ -126,7 +126,7 @@ internal sealed partial class FieldSerializer
         {
             if (shape.IsScalar)
             {
-                json.WritePropertyName(ValueProperty);
+                json.WritePropertyName(ValuePropertyName);
                 WriteScalar(value, shape, owner);
             }
             else if (shape.CollectionShape is { } collection)
@@ -148,7 +148,7 @@ internal sealed partial class FieldSerializer
             var arguments = collection.GetConstructorArguments(value);
             if (arguments.Any(argument => argument is not null))
             {
-                json.WriteStartArray(ArgumentsProperty);
+                json.WriteStartArray(ArgumentsPropertyName);
                 foreach (var (argument, type) in arguments.Zip(collection.ConstructorArgumentTypes))
                 {
                     WriteValue(argument, type, owner, depth + 1);
@@ -157,7 +157,7 @@ internal sealed partial class FieldSerializer
                 json.WriteEndArray();
             }
 
-            json.WriteStartArray(ItemsProperty);
+            json.WriteStartArray(ItemsPropertyName);
             foreach (var item in collection.GetItems(value))
             {
                 WriteValue(item, collection.ItemType, owner, depth + 1);

@@ -11,13 +11,13 @@ namespace Ordo.Client;
 /// </remarks>
 internal sealed partial class FieldSerializer
 {
-    private const string IdProperty = "$id";
-    private const string ReferenceProperty = "$ref";
-    private const string StaticProperty = "$static";
-    private const string TypeProperty = "$type";
-    private const string ValueProperty = "$value";
-    private const string ArgumentsProperty = "$arguments";
-    private const string ItemsProperty = "$items";
+    private const string IdPropertyName = "$id";
+    private const string ReferencePropertyName = "$ref";
+    private const string StaticInstancePropertyName = "$static";
+    private const string TypePropertyName = "$type";
+    private const string ValuePropertyName = "$value";
+    private const string ArgumentsPropertyName = "$arguments";
+    private const string ItemsPropertyName = "$items";
 
     /// <summary>Objects below this depth are written after the root, so that long chains need no deep stack.</summary>
     private const int MaxInlineDepth = 32;
@@ -148,7 +148,7 @@ internal sealed partial class FieldSerializer
                 && (shape.Type == typeof(object) || !TypeShape.IsFrameworkType(shape.Type))
             )
             {
-                var name = $"{type}.{StateField.GetSourceName(field)}";
+                var name = $"{type}.{StateField.GetNameInSourceCode(field)}";
                 _staticInstancesByName[name] = value;
                 _staticNamesByInstance.TryAdd(value, name);
             }

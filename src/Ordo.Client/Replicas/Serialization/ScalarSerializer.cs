@@ -29,9 +29,9 @@ internal static class ScalarSerializer
                 value => value.ToString(CultureInfo.InvariantCulture),
                 text => BigInteger.Parse(text, CultureInfo.InvariantCulture)
             ),
-            new TextConverter<JsonElement>(FormatElement, text => text == "" ? default : JsonElement.Parse(text)),
+            new TextConverter<JsonElement>(FormatJsonElement, text => text == "" ? default : JsonElement.Parse(text)),
             new TextConverter<StringBuilder>(value => value.ToString(), text => new StringBuilder(text)),
-            new TextConverter<StringComparer>(FormatComparer, name => StringComparers[name]),
+            new TextConverter<StringComparer>(FormatStringComparer, name => StringComparers[name]),
             new TextConverter<ReferenceEqualityComparer>(_ => "", _ => ReferenceEqualityComparer.Instance),
             new TextConverter<Lock>(_ => "", _ => new Lock()),
         },
@@ -66,7 +66,7 @@ internal static class ScalarSerializer
             (Uri a, Uri b) => a.OriginalString == b.OriginalString,
             (byte[] a, byte[] b) => a.AsSpan().SequenceEqual(b),
             (StringBuilder a, StringBuilder b) => a.Equals(b),
-            (JsonElement a, JsonElement b) => FormatElement(a) == FormatElement(b),
+            (JsonElement a, JsonElement b) => FormatJsonElement(a) == FormatJsonElement(b),
             (Lock, Lock) => true,
             _ => left.Equals(right),
         };
@@ -82,10 +82,10 @@ internal static class ScalarSerializer
         return DateTime.SpecifyKind(time, Enum.Parse<DateTimeKind>(parts[1]));
     }
 
-    private static string FormatElement(JsonElement value) =>
+    private static string FormatJsonElement(JsonElement value) =>
         value.ValueKind == JsonValueKind.Undefined ? "" : value.GetRawText();
 
-    private static string FormatComparer(StringComparer comparer) =>
+    private static string FormatStringComparer(StringComparer comparer) =>
         StringComparers.FirstOrDefault(known => known.Value.Equals(comparer)).Key
         ?? throw new NotSupportedException("Only the ordinal and invariant string comparers are supported.");
 

@@ -26,8 +26,8 @@ internal sealed class TypeShape
         typeof(ReadOnlyDictionary<,>),
     ];
 
-    private readonly Dictionary<string, StateField> _fields = [];
-    private readonly ConstructorInfo? _constructor;
+    private readonly Dictionary<string, StateField> _fieldsByName = [];
+    private readonly ConstructorInfo? _parameterlessConstructor;
 
     private TypeShape(Type type)
     {
@@ -47,7 +47,7 @@ internal sealed class TypeShape
             || type == typeof(Pointer)
             || type.IsDefined(typeof(InlineArrayAttribute))
             || type.IsDefined(typeof(UnsafeValueTypeAttribute));
-        _constructor = type.GetConstructor(DeclaredMemberFlags | BindingFlags.Instance, Type.EmptyTypes);
+        _parameterlessConstructor = type.GetConstructor(DeclaredMemberFlags | BindingFlags.Instance, Type.EmptyTypes);
         UnsupportedReason = HasHiddenState ? "pointers and inline buffers are not supported" : null;
         UnsupportedReason ??= typeof(Delegate).IsAssignableFrom(type) ? "delegates and events are not supported" : null;
         for (
@@ -62,7 +62,7 @@ internal sealed class TypeShape
                 CollectionShape is not null && declaringType != type ? "it derives from a collection" : reason;
         }
 
-        Fields = [.. _fields.Values];
+        Fields = [.. _fieldsByName.Values];
     }
 
     public Type Type { get; }
@@ -105,13 +105,14 @@ internal sealed class TypeShape
             ? $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GenericTypeArguments.Select(FormatTypeName))}>"
             : type.Name;
 
-    public StateField? FindField(string name) => _fields.GetValueOrDefault(name);
+    public StateField? FindField(string name) => _fieldsByName.GetValueOrDefault(name);
 
     /// <summary>
     /// Creates an instance whose fields are about to be overwritten. The parameterless constructor runs if there is
     /// one, so that fields that a checkpoint does not contain get their initial values.
     /// </summary>
-    public object CreateInstance() => _constructor?.Invoke(null) ?? RuntimeHelpers.GetUninitializedObject(Type);
+    public object CreateInstance() =>
+        _parameterlessConstructor?.Invoke(null) ?? RuntimeHelpers.GetUninitializedObject(Type);
 
     /// <summary>Adds the fields that one class of the hierarchy declares.</summary>
     /// <returns>Why they cannot be saved, or null.</returns>
@@ -121,9 +122,9 @@ internal sealed class TypeShape
         var savedFields = allFields.Where(field => !field.IsDefined(typeof(NonSerializedAttribute))).ToList();
         foreach (var field in savedFields)
         {
-            var name = StateField.GetSourceName(field);
-            name = _fields.ContainsKey(name) ? $"{declaringType.Name}.{field.Name}" : name;
-            _fields.Add(name, new StateField(field, name));
+            var name = StateField.GetNameInSourceCode(field);
+            name = _fieldsByName.ContainsKey(name) ? $"{declaringType.Name}.{field.Name}" : name;
+            _fieldsByName.Add(name, new StateField(field, name));
         }
 
         if (IsFrameworkType(declaringType))
@@ -147,7 +148,11 @@ internal sealed class TypeShape
             return "types with a finalizer are not supported";
         }
 
-        return savedFields.Count < allFields.Length && _constructor is null && !Type.IsValueType && !Type.IsAbstract
+        return
+            savedFields.Count < allFields.Length
+            && _parameterlessConstructor is null
+            && !Type.IsValueType
+            && !Type.IsAbstract
             ? "it needs a parameterless constructor that initializes its [NonSerialized] fields"
             : null;
     }
@@ -160,18 +165,21 @@ internal sealed record StateField(FieldInfo FieldInfo, string Name)
     /// <summary>Whether the field, or the property that it backs, has <see cref="JsonIgnoreAttribute"/>.</summary>
     public bool IsJsonIgnored { get; } =
         FieldInfo
-            .DeclaringType!.GetMember(GetSourceName(FieldInfo), TypeShape.DeclaredMemberFlags | BindingFlags.Instance)
+            .DeclaringType!.GetMember(
+                GetNameInSourceCode(FieldInfo),
+                TypeShape.DeclaredMemberFlags | BindingFlags.Instance
+            )
             .Any(member => member.IsDefined(typeof(JsonIgnoreAttribute)));
 
     /// <summary>Returns the name in the source code: that of the property or parameter for a generated field.</summary>
-    public static string GetSourceName(FieldInfo field) =>
+    public static string GetNameInSourceCode(FieldInfo field) =>
         field.Name.StartsWith('<') && field.Name.IndexOf('>') is > 1 and var end ? field.Name[1..end] : field.Name;
 
     /// <summary>Returns the field to name in an error about this one. It is never a framework's field.</summary>
     public StateField? GetFieldForErrorMessage(StateField? owner) => IsDeclaredByFramework ? owner : this;
 
     public override string ToString() =>
-        $"{TypeShape.FormatTypeName(FieldInfo.DeclaringType!)}.{GetSourceName(FieldInfo)}";
+        $"{TypeShape.FormatTypeName(FieldInfo.DeclaringType!)}.{GetNameInSourceCode(FieldInfo)}";
 
     private bool IsDeclaredByFramework { get; } = TypeShape.IsFrameworkType(FieldInfo.DeclaringType!);
 }

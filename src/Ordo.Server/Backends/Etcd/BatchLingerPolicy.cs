@@ -15,12 +15,12 @@ internal sealed class BatchLingerPolicy
 
     private int _lastBatchSize;
     private Instant _lastSentAt;
-    private int _expectedCommands;
+    private int _expectedCommandCount;
     private Instant _lingerUntil;
 
     /// <summary>Until when so many commands wait for more; null when they go now.</summary>
     public Instant? GetLingerDeadline(Instant now, int pendingCount) =>
-        _expectedCommands >= MinCallersToLinger && pendingCount < _expectedCommands && now < _lingerUntil
+        _expectedCommandCount >= MinCallersToLinger && pendingCount < _expectedCommandCount && now < _lingerUntil
             ? _lingerUntil
             : null;
 
@@ -30,7 +30,7 @@ internal sealed class BatchLingerPolicy
 
     /// <summary>That batch is delivered, while so many commands wait.</summary>
     public void OnBatchCommitted(Instant now, int pendingCount) =>
-        (_expectedCommands, _lingerUntil) = (
+        (_expectedCommandCount, _lingerUntil) = (
             _lastBatchSize + pendingCount,
             Instant.Min(now + (now - _lastSentAt), now + MaxLinger)
         );

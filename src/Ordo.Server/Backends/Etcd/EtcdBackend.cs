@@ -22,40 +22,42 @@ internal sealed partial class EtcdBackend : ILogBackend
 
     private readonly EtcdOptions _options;
     private readonly LogBackendContext _context;
-    private readonly SynchronizedEtcdLeaderAdapter _leader;
-    private readonly EtcdConnection _etcd;
+    private readonly SynchronizedEtcdLeaderAdapter _leaderAdapter;
+    private readonly EtcdConnection _connection;
     private readonly EtcdKeyStore _keyStore;
     private readonly EtcdEnrollment _enrollment;
     private readonly EtcdPresence _presence;
     private readonly EtcdSnapshotTransfer _snapshotTransfer;
     private readonly EtcdLogTrimmer _trimmer;
-    private readonly CancellationTokenSource _stop = new(); // Nothing more is asked of etcd.
+    private readonly CancellationTokenSource _stopSource = new(); // Nothing more is asked of etcd.
     private readonly SemaphoreSlim _pendingReadSignal = new(0);
-    private readonly Timer _batchTimer;
+    private readonly Timer _lingerTimer;
     private readonly Task _runTask;
-    private readonly TaskCompletionSource _historyVerified = new(TaskCreationOptions.RunContinuationsAsynchronously); // It belongs to this history.
-    private volatile TaskCompletionSource _caughtUp = new(TaskCreationOptions.RunContinuationsAsynchronously); // The member has the log.
+    private readonly TaskCompletionSource _historyVerifiedSignal = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    ); // It belongs to this history.
+    private volatile TaskCompletionSource _caughtUpSignal = new(TaskCreationOptions.RunContinuationsAsynchronously); // The member has the log.
     private string? _notCaughtUpReason; // Why it has not.
     private string? _noSpaceReason;
     private string? _putError;
     private string? _fatalError;
-    private Task _backgroundMaintenance = Task.CompletedTask;
+    private Task _maintenanceTask = Task.CompletedTask;
     private Task _saveLastBatchTask = Task.CompletedTask;
 
     private EtcdBackend(EtcdOptions options, bool bootstrap, LogBackendContext context)
     {
         (_options, _context) = (options, context);
-        _leader = new SynchronizedEtcdLeaderAdapter(
+        _leaderAdapter = new SynchronizedEtcdLeaderAdapter(
             new EtcdLeaderAdapter(context.Handshake.From, context.RecoveredState),
             context.PostInput
         );
-        _etcd = new EtcdConnection(options, context.Logger, _stop.Token);
-        _keyStore = new EtcdKeyStore(_etcd, options.KeyPrefix);
+        _connection = new EtcdConnection(options, context.Logger, _stopSource.Token);
+        _keyStore = new EtcdKeyStore(_connection, options.KeyPrefix);
         _enrollment = new EtcdEnrollment(_keyStore, context);
-        _presence = new EtcdPresence(_etcd, _keyStore, context);
-        _snapshotTransfer = new EtcdSnapshotTransfer(_keyStore, _leader, context);
+        _presence = new EtcdPresence(_connection, _keyStore, context);
+        _snapshotTransfer = new EtcdSnapshotTransfer(_keyStore, _leaderAdapter, context);
         _trimmer = new EtcdLogTrimmer(_keyStore, context);
-        _batchTimer = new Timer(_ => SendNextBatch());
+        _lingerTimer = new Timer(_ => SendNextBatch());
         context.PostInput(
             new HandshakeInput(
                 context.Handshake with
@@ -82,21 +84,25 @@ internal sealed partial class EtcdBackend : ILogBackend
         context => new EtcdBackend(options, bootstrap, context);
 
     /// <inheritdoc/>
-    public string Name => _etcd.DisplayName;
+    public string Name => _connection.DisplayName;
 
     /// <inheritdoc/>
     public string? GetUnavailableReason(MemberInput request) =>
         request switch
         {
-            SubmitInput => _fatalError ?? _etcd.OutageMessage ?? _notCaughtUpReason ?? _noSpaceReason ?? _putError,
-            ReadInput { IsLocal: false } => _fatalError ?? _etcd.OutageMessage ?? _notCaughtUpReason,
+            SubmitInput => _fatalError
+                ?? _connection.OutageMessage
+                ?? _notCaughtUpReason
+                ?? _noSpaceReason
+                ?? _putError,
+            ReadInput { IsLocal: false } => _fatalError ?? _connection.OutageMessage ?? _notCaughtUpReason,
             _ => null,
         };
 
     /// <inheritdoc/>
     public void SendToLeader(PeerMessage message)
     {
-        _leader.Update(leader => leader.Receive(message));
+        _leaderAdapter.Update(leader => leader.ReceiveFromMember(message));
         switch (message)
         {
             case ForwardedCommands:
@@ -112,32 +118,32 @@ internal sealed partial class EtcdBackend : ILogBackend
     }
 
     /// <inheritdoc/>
-    public void OnSnapshotSaved(LogIndex index) => _leader.Update(leader => leader.OnSnapshotSaved(index));
+    public void OnSnapshotSaved(LogIndex index) => _leaderAdapter.Update(leader => leader.OnSnapshotSaved(index));
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync();
-        _leader.Close();
+        await _stopSource.CancelAsync();
+        _leaderAdapter.Close();
         await _runTask;
-        await Task.WhenAll(_backgroundMaintenance, _saveLastBatchTask);
-        await _batchTimer.DisposeAsync();
-        _etcd.Dispose();
-        _enrollment.SaveLastBatch(_leader.Query(leader => leader.LastBatch));
+        await Task.WhenAll(_maintenanceTask, _saveLastBatchTask);
+        await _lingerTimer.DisposeAsync();
+        _connection.Dispose();
+        _enrollment.SaveLastBatch(_leaderAdapter.Query(leader => leader.LastBatch));
     }
 
     /// <summary>Sends the next batch, unless one is under way, or its commands gather for a moment.</summary>
     private void SendNextBatch()
     {
         var now = SynchronizedEtcdLeaderAdapter.Now;
-        var (batch, lingerUntil) = _leader.Query(leader => (leader.DequeueBatch(now), leader.LingerUntil));
+        var (batch, lingerUntil) = _leaderAdapter.Query(leader => (leader.DequeueBatch(now), leader.LingerUntil));
         if (batch is var (name, value))
         {
             _ = FailOnErrorAsync(PutBatchAsync(name, value));
         }
         else if (lingerUntil < Instant.DistantFuture)
         {
-            _batchTimer.Change((int)(lingerUntil - now).TotalMilliseconds + 1, Timeout.Infinite);
+            _lingerTimer.Change((int)(lingerUntil - now).TotalMilliseconds + 1, Timeout.Infinite);
         }
     }
 
@@ -154,29 +160,29 @@ internal sealed partial class EtcdBackend : ILogBackend
             catch (RpcException rpcError)
             {
                 SetUnavailableReason(ref _putError, DescribeError(rpcError));
-                await Task.Delay(MaintenanceInterval, _stop.Token);
+                await Task.Delay(MaintenanceInterval, _stopSource.Token);
             }
         }
 
         _putError = null;
-        _leader.Update(leader => leader.OnBatchStored());
+        _leaderAdapter.Update(leader => leader.OnBatchStored());
         SendNextBatch();
     }
 
     /// <summary>Asks for the batches that the member lacks: reads wait until it has those.</summary>
     private async Task RunReadIndexLoopAsync()
     {
-        await _historyVerified.Task.WaitAsync(_stop.Token);
+        await _historyVerifiedSignal.Task.WaitAsync(_stopSource.Token);
         while (true)
         {
-            await _pendingReadSignal.WaitAsync(_stop.Token);
+            await _pendingReadSignal.WaitAsync(_stopSource.Token);
             if (
-                _leader.Query(leader => (leader.DequeueReads(), leader.GetMissingLogRanges())) is
+                _leaderAdapter.Query(leader => (leader.DequeueReads(), leader.GetMissingLogRanges())) is
                 ({ Count: > 0 } reads, var missingRanges)
             )
             {
                 var result = await _keyStore.ReadAsync(missingRanges, "floor");
-                _leader.Update(leader => leader.ConfirmReads(result, reads));
+                _leaderAdapter.Update(leader => leader.ConfirmReads(result, reads));
             }
         }
     }
@@ -184,28 +190,34 @@ internal sealed partial class EtcdBackend : ILogBackend
     /// <summary>As long as a majority of etcd answers, the member has a leader.</summary>
     private async Task RunHeartbeatLoopAsync()
     {
-        await _historyVerified.Task.WaitAsync(_stop.Token);
+        await _historyVerifiedSignal.Task.WaitAsync(_stopSource.Token);
         while (true)
         {
-            if (_etcd.OutageMessage is null)
+            if (_connection.OutageMessage is null)
             {
-                _leader.Update(leader => leader.SendHeartbeat());
+                _leaderAdapter.Update(leader => leader.SendHeartbeat());
             }
 
-            await Task.Delay(HeartbeatInterval, _stop.Token);
+            await Task.Delay(HeartbeatInterval, _stopSource.Token);
         }
     }
 
     /// <summary>Gives the member the log from where it stands: first what is there, then what comes.</summary>
     private async Task FollowLogAsync(bool bootstrap)
     {
-        while (await _enrollment.TryEnrollAsync(_leader.Query(leader => leader.LastRevision), bootstrap) is { } reason)
+        while (
+            await _enrollment.TryEnrollAsync(_leaderAdapter.Query(leader => leader.LastBatchRevision), bootstrap)
+                is { } reason
+        )
         {
             SetUnavailableReason(ref _notCaughtUpReason, reason);
-            await Task.Delay(MaintenanceInterval, _stop.Token);
+            await Task.Delay(MaintenanceInterval, _stopSource.Token);
         }
 
-        if (await _enrollment.DetectDataLossAsync(_leader.Query(leader => leader.LastRevision)) is { } dataLoss)
+        if (
+            await _enrollment.DetectDataLossAsync(_leaderAdapter.Query(leader => leader.LastBatchRevision)) is
+            { } dataLoss
+        )
         {
             _notCaughtUpReason = dataLoss.Message;
             await SalvageLogAsync();
@@ -217,7 +229,7 @@ internal sealed partial class EtcdBackend : ILogBackend
         for (var canResume = false; ; )
         {
             var caughtUpRevision =
-                canResume && _leader.Query(leader => leader.LastBatch) is { } lastBatch
+                canResume && _leaderAdapter.Query(leader => leader.LastBatch) is { } lastBatch
                     ? lastBatch.CreateRevision
                     : await CatchUpAsync();
             canResume = caughtUpRevision is { } revision && await WatchLogAsync(revision + 1);
@@ -229,16 +241,16 @@ internal sealed partial class EtcdBackend : ILogBackend
     /// </summary>
     private async Task<bool> WatchLogAsync(long from)
     {
-        await foreach (var response in _etcd.WatchAsync(_keyStore.CreateLogWatchRequest(from)))
+        await foreach (var response in _connection.WatchAsync(_keyStore.CreateLogWatchRequest(from)))
         {
             if (response.Canceled || (response.Created && !await IsHistoryIntactAsync()))
             {
-                await Task.Delay(HeartbeatInterval, _stop.Token);
+                await Task.Delay(HeartbeatInterval, _stopSource.Token);
                 return false;
             }
 
-            await AppendBatchesAsync(response.Events.Select(put => _keyStore.ToStoredKey(put.Kv)));
-            _caughtUp.TrySetResult();
+            await AppendBatchesAsync(response.Events.Select(put => _keyStore.ToEtcdKeyValue(put.Kv)));
+            _caughtUpSignal.TrySetResult();
         }
 
         return true;
@@ -250,7 +262,9 @@ internal sealed partial class EtcdBackend : ILogBackend
     /// </summary>
     private async Task<bool> IsHistoryIntactAsync()
     {
-        var (lastBatch, pendingKey) = _leader.Query(leader => (leader.LastBatch, leader.PendingBatchKey));
+        var (lastBatch, pendingKey) = _leaderAdapter.Query(leader =>
+            (leader.LastBatch, leader.StoredUnappliedBatchKey)
+        );
         var result = await _keyStore.ReadAsync(new[] { "lost", lastBatch?.Name, pendingKey }.OfType<string>());
         _enrollment.ThrowIfDataLost(result);
         return (lastBatch is null || result[lastBatch.Name]?.CreateRevision == lastBatch.CreateRevision)
@@ -263,20 +277,22 @@ internal sealed partial class EtcdBackend : ILogBackend
     /// </summary>
     private async Task<long?> CatchUpAsync()
     {
-        var (lastRevision, pendingKey) = _leader.Query(leader => (leader.LastRevision, leader.PendingBatchKey));
+        var (lastRevision, pendingKey) = _leaderAdapter.Query(leader =>
+            (leader.LastBatchRevision, leader.StoredUnappliedBatchKey)
+        );
         var result = await _keyStore.ReadAsync("floor", "lost");
         _enrollment.ThrowIfDataLost(result);
         if (lastRevision < result.LogStartRevision)
         {
-            _caughtUp = _caughtUp.Task.IsCompleted
+            _caughtUpSignal = _caughtUpSignal.Task.IsCompleted
                 ? new(TaskCreationOptions.RunContinuationsAsynchronously)
-                : _caughtUp;
+                : _caughtUpSignal;
             SetUnavailableReason(
                 ref _notCaughtUpReason,
                 "This member lacks what the log in etcd has let go: it waits for the state of another member, which must run."
             );
-            _historyVerified.TrySetResult(); // Only to a leader does the member say how much it has taken.
-            await _snapshotTransfer.ReceiveAsync(_stop.Token);
+            _historyVerifiedSignal.TrySetResult(); // Only to a leader does the member say how much it has taken.
+            await _snapshotTransfer.ReceiveAsync(_stopSource.Token);
             _notCaughtUpReason = null;
             return null;
         }
@@ -287,14 +303,14 @@ internal sealed partial class EtcdBackend : ILogBackend
         }
 
         if (
-            !_leader.Query(leader => leader.MatchesLastBatch(log.FirstOrDefault()))
+            !_leaderAdapter.Query(leader => leader.MatchesLastBatch(log.FirstOrDefault()))
             || (pendingKey is not null && !log.Exists(batch => batch.Name == pendingKey))
         )
         {
             throw await _enrollment.ReportRollbackAsync();
         }
 
-        _historyVerified.TrySetResult();
+        _historyVerifiedSignal.TrySetResult();
         await AppendBatchesAsync(log);
         return result.Revision;
     }
@@ -304,12 +320,12 @@ internal sealed partial class EtcdBackend : ILogBackend
     /// </summary>
     private async Task SalvageLogAsync()
     {
-        var lastRevision = _leader.Query(leader => leader.LastRevision);
+        var lastRevision = _leaderAdapter.Query(leader => leader.LastBatchRevision);
         var result = await _keyStore.ReadAsync("floor");
         if (
             lastRevision >= result.LogStartRevision
             && await ReadLogAsync(lastRevision, result.Revision) is { } log
-            && _leader.Query(leader => leader.MatchesLastBatch(log.FirstOrDefault()))
+            && _leaderAdapter.Query(leader => leader.MatchesLastBatch(log.FirstOrDefault()))
         )
         {
             await AppendBatchesAsync(log);
@@ -343,11 +359,11 @@ internal sealed partial class EtcdBackend : ILogBackend
     {
         foreach (var chunk in batches.Chunk(BatchesPerChunk))
         {
-            _leader.Update(leader => leader.AppendBatches(chunk, SynchronizedEtcdLeaderAdapter.Now));
-            while (_leader.Query(leader => leader.IsMemberLagging))
+            _leaderAdapter.Update(leader => leader.AppendBatches(chunk, SynchronizedEtcdLeaderAdapter.Now));
+            while (_leaderAdapter.Query(leader => leader.IsMemberLagging))
             {
-                _stop.Token.ThrowIfCancellationRequested();
-                await _leader.WaitUntilAsync(leader => !leader.IsMemberLagging);
+                _stopSource.Token.ThrowIfCancellationRequested();
+                await _leaderAdapter.WaitUntilAsync(leader => !leader.IsMemberLagging);
             }
         }
 
@@ -362,10 +378,10 @@ internal sealed partial class EtcdBackend : ILogBackend
         using var timer = new PeriodicTimer(MaintenanceInterval);
         do
         {
-            await _caughtUp.Task.WaitAsync(_stop.Token);
+            await _caughtUpSignal.Task.WaitAsync(_stopSource.Token);
             await IgnoreNoSpaceAsync(RunMaintenanceAsync());
             if (
-                _leader.Query(leader => leader.LastBatch) is var lastBatch
+                _leaderAdapter.Query(leader => leader.LastBatch) is var lastBatch
                 && _enrollment.IsNewerThanSaved(lastBatch)
                 && _saveLastBatchTask.IsCompleted
             )
@@ -374,18 +390,18 @@ internal sealed partial class EtcdBackend : ILogBackend
                 _saveLastBatchTask = FailOnErrorAsync(
                     Task.Factory.StartNew(
                         () => _enrollment.SaveLastBatch(lastBatch),
-                        _stop.Token,
+                        _stopSource.Token,
                         TaskCreationOptions.LongRunning,
                         TaskScheduler.Default
                     )
                 );
             }
-        } while (await timer.WaitForNextTickAsync(_stop.Token));
+        } while (await timer.WaitForNextTickAsync(_stopSource.Token));
     }
 
     private async Task RunMaintenanceAsync()
     {
-        var (requestedAt, isBackgroundIdle) = (SynchronizedEtcdLeaderAdapter.Now, _backgroundMaintenance.IsCompleted); // What is read next shows all that chores did before.
+        var (requestedAt, isBackgroundIdle) = (SynchronizedEtcdLeaderAdapter.Now, _maintenanceTask.IsCompleted); // What is read next shows all that chores did before.
         var result = await _keyStore.ReadAsync(
             "age",
             "clock",
@@ -398,7 +414,7 @@ internal sealed partial class EtcdBackend : ILogBackend
         );
         _enrollment.ThrowIfDataLost(result);
         var clock = result["clock"] ?? throw await _enrollment.ReportRollbackAsync();
-        _leader.Update(leader =>
+        _leaderAdapter.Update(leader =>
             leader.ClusterClock.Observe(clock.ValueAsNumber, requestedAt, SynchronizedEtcdLeaderAdapter.Now)
         );
         SendNextBatch();
@@ -407,7 +423,7 @@ internal sealed partial class EtcdBackend : ILogBackend
         if (await _presence.PublishAsync(result))
         {
             await (freeBytes < 0 ? Task.CompletedTask : AdvanceClusterTimeAsync(clock)); // Or the clock alone would fill etcd.
-            _backgroundMaintenance = isBackgroundIdle
+            _maintenanceTask = isBackgroundIdle
                 ? FailOnErrorAsync(
                     IgnoreNoSpaceAsync(
                         Task.WhenAll(
@@ -416,10 +432,10 @@ internal sealed partial class EtcdBackend : ILogBackend
                         )
                     )
                 )
-                : _backgroundMaintenance;
+                : _maintenanceTask;
         }
 
-        await _trimmer.PublishSnapshotRevisionAsync(result, _leader.Query(leader => leader.SnapshotRevision));
+        await _trimmer.PublishSnapshotRevisionAsync(result, _leaderAdapter.Query(leader => leader.SnapshotRevision));
     }
 
     /// <summary>Makes the cluster older.</summary>
@@ -427,30 +443,30 @@ internal sealed partial class EtcdBackend : ILogBackend
     {
         var now = SynchronizedEtcdLeaderAdapter.Now;
         if (
-            _leader.Query(leader => leader.ClusterClock.Estimate(now)) is { } clusterTimeMs
+            _leaderAdapter.Query(leader => leader.ClusterClock.Estimate(now)) is { } clusterTimeMs
             && await _keyStore.WriteIfAsync(
                 _keyStore.IfUnchanged(clock),
                 _keyStore.CreatePutOp(clock.Name, clusterTimeMs)
             )
         )
         {
-            _leader.Update(leader => leader.ClusterClock.Observe(clusterTimeMs, now, now));
+            _leaderAdapter.Update(leader => leader.ClusterClock.Observe(clusterTimeMs, now, now));
         }
     }
 
     /// <summary>How many bytes etcd may still take. Without any, commands are refused.</summary>
     private async Task<long> CheckFreeSpaceAsync()
     {
-        var status = await _etcd.GetStatusAsync();
-        var freeBytes = _options.MaxBytes - status.DbSizeInUse;
+        var status = await _connection.GetStatusAsync();
+        var freeBytes = _options.MaxDatabaseBytes - status.DbSizeInUse;
         SetUnavailableReason(
             ref _noSpaceReason,
             status.Errors.Any(alarm => alarm.Contains("NOSPACE", StringComparison.Ordinal)) ? QuotaExceededMessage
                 : freeBytes < 0
-                    ? $"etcd holds more than the {_options.MaxBytes >> 20} MiB up to which Ordo writes (etcd:maxBytes). Have etcd forget its history: --auto-compaction-retention=5m."
+                    ? $"etcd holds more than the {_options.MaxDatabaseBytes >> 20} MiB up to which Ordo writes (etcd:maxBytes). Have etcd forget its history: --auto-compaction-retention=5m."
                 : null
         );
-        if (freeBytes < 0 && _leader.Query(leader => leader.HasEntriesAfterSnapshot))
+        if (freeBytes < 0 && _leaderAdapter.Query(leader => leader.HasEntriesAfterSnapshot))
         {
             _context.PostInput(new SnapshotDueInput()); // With a snapshot, what it covers can leave etcd.
         }
@@ -479,7 +495,7 @@ internal sealed partial class EtcdBackend : ILogBackend
         {
             await work;
         }
-        catch (Exception) when (_stop.IsCancellationRequested)
+        catch (Exception) when (_stopSource.IsCancellationRequested)
         {
             // Asked to end.
         }
@@ -492,7 +508,7 @@ internal sealed partial class EtcdBackend : ILogBackend
                 : failure;
             if (Interlocked.CompareExchange(ref _fatalError, reason.Message, null) is null)
             {
-                await _stop.CancelAsync();
+                await _stopSource.CancelAsync();
                 await SaveFinalSnapshotAsync();
                 _context.FailMember(reason);
             }
@@ -503,13 +519,13 @@ internal sealed partial class EtcdBackend : ILogBackend
     {
         // A snapshot that is under way, or entries that the member has not taken yet, make another one necessary.
         while (
-            _leader.Query(leader => (leader.HasEntriesAfterSnapshot, leader.SnapshotRevision))
+            _leaderAdapter.Query(leader => (leader.HasEntriesAfterSnapshot, leader.SnapshotRevision))
                 is (true, var snapshotRevision)
         )
         {
             _context.PostInput(new SnapshotDueInput());
             if (
-                !await _leader.WaitUntilAsync(leader =>
+                !await _leaderAdapter.WaitUntilAsync(leader =>
                     !leader.HasEntriesAfterSnapshot || leader.SnapshotRevision > snapshotRevision
                 )
             )

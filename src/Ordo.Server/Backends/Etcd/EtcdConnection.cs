@@ -19,9 +19,9 @@ internal sealed partial class EtcdConnection : IDisposable
 
     private readonly EtcdOptions _options;
     private readonly ILogger _log;
-    private readonly CancellationToken _stop;
+    private readonly CancellationToken _stopToken;
     private readonly GrpcChannel[] _channels;
-    private readonly X509Certificate2? _certificate;
+    private readonly X509Certificate2? _clientCertificate;
     private ServerSelection _currentServer;
     private Metadata? _headers;
     private Outage? _outage;
@@ -29,12 +29,12 @@ internal sealed partial class EtcdConnection : IDisposable
 
     public EtcdConnection(EtcdOptions options, ILogger log, CancellationToken stop)
     {
-        (_options, _log, _stop) = (options, log, stop);
+        (_options, _log, _stopToken) = (options, log, stop);
         try
         {
-            _certificate =
+            _clientCertificate =
                 options.CertificateFile.Length > 0
-                    ? PemCertificate.Load(options.CertificateFile, options.KeyFile)
+                    ? PemCertificate.Load(options.CertificateFile, options.PrivateKeyFile)
                     : null;
             _channels =
             [
@@ -44,7 +44,7 @@ internal sealed partial class EtcdConnection : IDisposable
                         new GrpcChannelOptions
                         {
                             MaxReceiveMessageSize = null,
-                            HttpClient = new HttpClient(CreateHttpHandler(options, _certificate))
+                            HttpClient = new HttpClient(CreateHttpHandler(options, _clientCertificate))
                             {
                                 Timeout = Timeout.InfiniteTimeSpan,
                             },
@@ -113,7 +113,7 @@ internal sealed partial class EtcdConnection : IDisposable
     {
         var selection = _currentServer;
         using var watchStop = CancellationTokenSource.CreateLinkedTokenSource(
-            _stop,
+            _stopToken,
             selection.SwitchCancellation.Token
         );
         using var watch = await TryCallAsync(selection, OpenAsync, CallTimeout);
@@ -169,7 +169,7 @@ internal sealed partial class EtcdConnection : IDisposable
     public void Dispose()
     {
         Array.ForEach(_channels, channel => channel.Dispose());
-        _certificate?.Dispose();
+        _clientCertificate?.Dispose();
     }
 
     private async Task SwitchToServerIfLeaderAsync(ServerSelection from, int server)
@@ -180,7 +180,7 @@ internal sealed partial class EtcdConnection : IDisposable
                 new StatusRequest(),
                 _headers,
                 DateTime.UtcNow + CallTimeout,
-                _stop
+                _stopToken
             );
             if (status.Leader == status.Header.MemberId)
             {
@@ -206,7 +206,7 @@ internal sealed partial class EtcdConnection : IDisposable
         {
             var response = await call(
                 selection.Invoker,
-                new CallOptions(_headers ??= await CreateHeadersAsync(selection), DateTime.UtcNow + timeout, _stop)
+                new CallOptions(_headers ??= await CreateHeadersAsync(selection), DateTime.UtcNow + timeout, _stopToken)
             );
             if (Interlocked.Exchange(ref _outage, null) is { IsLogged: true })
             {
@@ -217,14 +217,14 @@ internal sealed partial class EtcdConnection : IDisposable
         }
         catch (RpcException failure) when (IsTransient(failure))
         {
-            _stop.ThrowIfCancellationRequested();
+            _stopToken.ThrowIfCancellationRequested();
             _headers = null; // The token may have expired.
             if (await SwitchServerAsync(selection, (selection.ServerIndex + 1) % _channels.Length))
             {
                 RecordFailure(failure.Status, startedAtMs);
             }
 
-            await Task.Delay(RetryDelay, _stop);
+            await Task.Delay(RetryDelay, _stopToken);
             return null;
         }
     }
@@ -273,7 +273,7 @@ internal sealed partial class EtcdConnection : IDisposable
     private async Task<Metadata> CreateHeadersAsync(ServerSelection selection)
     {
         var headers = new Metadata { { "hasleader", "true" } };
-        if (_options.User.Split(':', 2) is [var name, var password])
+        if (_options.UserAndPassword.Split(':', 2) is [var name, var password])
         {
             var request = new AuthenticateRequest { Name = name, Password = password };
             headers.Add(
@@ -283,7 +283,7 @@ internal sealed partial class EtcdConnection : IDisposable
                         request,
                         headers,
                         DateTime.UtcNow + CallTimeout,
-                        _stop
+                        _stopToken
                     )
                 ).Token
             );

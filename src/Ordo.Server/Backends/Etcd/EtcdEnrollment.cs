@@ -18,7 +18,7 @@ internal sealed class EtcdEnrollment(EtcdKeyStore keys, LogBackendContext contex
 
     private readonly Lock _fileLock = new();
     private readonly Handshake _handshake = context.Handshake;
-    private readonly long _clusterTimeMs = context.RecoveredState.State.TimeMs;
+    private readonly long _clusterTimeMs = context.RecoveredState.State.ClusterTimeMs;
     private readonly long _incarnation = (long)context.RecoveredState.IncarnationRecord.Incarnation;
     private long _savedRevision;
 

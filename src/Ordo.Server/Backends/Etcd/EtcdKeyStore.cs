@@ -32,7 +32,7 @@ internal sealed class EtcdKeyStore(EtcdConnection etcd, string prefix)
         var response = await etcd.CallAsync((server, call) => new KV.KVClient(server).TxnAsync(request, call));
         return new KeyReadResult(
             response.Header.Revision,
-            [.. response.Responses.SelectMany(part => part.ResponseRange.Kvs).Select(ToStoredKey)]
+            [.. response.Responses.SelectMany(part => part.ResponseRange.Kvs).Select(ToEtcdKeyValue)]
         );
     }
 
@@ -55,7 +55,7 @@ internal sealed class EtcdKeyStore(EtcdConnection etcd, string prefix)
                 (server, call) => new KV.KVClient(server).RangeAsync(request, call),
                 PageTimeout
             );
-            yield return [.. page.Kvs.Select(ToStoredKey)];
+            yield return [.. page.Kvs.Select(ToEtcdKeyValue)];
             if (!page.More)
             {
                 yield break;
@@ -144,7 +144,7 @@ internal sealed class EtcdKeyStore(EtcdConnection etcd, string prefix)
             RequestDeleteRange = new() { Key = ToFullKey(range.Start), RangeEnd = ToFullKey(range.End) },
         };
 
-    public EtcdKeyValue ToStoredKey(KeyValue key) =>
+    public EtcdKeyValue ToEtcdKeyValue(KeyValue key) =>
         new(key.Key.ToStringUtf8()[prefix.Length..], key.CreateRevision, key.ModRevision, key.Value.Memory, key.Lease);
 
     private RequestOp CreateRangeOp(KeyRange range, bool keysOnly) =>

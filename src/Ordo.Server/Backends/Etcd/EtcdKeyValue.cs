@@ -14,7 +14,7 @@ internal sealed record EtcdKeyValue(
     long CreateRevision,
     long ModRevision,
     ReadOnlyMemory<byte> Value,
-    long Lease = 0
+    long LeaseId = 0
 )
 {
     public string ValueAsText => Encoding.UTF8.GetString(Value.Span);
@@ -25,7 +25,7 @@ internal sealed record EtcdKeyValue(
             : throw CreateInvalidValueException();
 
     public Handshake ValueAsHandshake =>
-        HandshakeCodec.Read(ReadPayload()).Handshake ?? throw CreateInvalidValueException();
+        HandshakeCodec.Read(ReadFramePayload()).Handshake ?? throw CreateInvalidValueException();
 
     /// <summary>A message as the value of a key.</summary>
     public static ReadOnlyMemory<byte> EncodeMessage(PeerMessage message)
@@ -36,14 +36,14 @@ internal sealed record EtcdKeyValue(
     }
 
     public T DecodeMessage<T>()
-        where T : PeerMessage => MessageCodec.TryRead(ReadPayload()) as T ?? throw CreateInvalidValueException();
+        where T : PeerMessage => MessageCodec.TryRead(ReadFramePayload()) as T ?? throw CreateInvalidValueException();
 
     public MemberInvariantException CreateInvalidValueException() =>
         new(
             $"The key '{Name}' below the prefix in etcd was not written by this version of Ordo. Give the cluster a prefix below which nobody else writes (etcd:prefix), or have the key removed."
         );
 
-    private byte[] ReadPayload()
+    private byte[] ReadFramePayload()
     {
         var bytes = new ReadOnlySequence<byte>(Value);
         return FrameCodec.TryRead(ref bytes, out var payload) == FrameReadStatus.Complete
@@ -53,13 +53,13 @@ internal sealed record EtcdKeyValue(
 }
 
 /// <summary>Some keys as they were at one revision.</summary>
-internal sealed record KeyReadResult(long Revision, List<EtcdKeyValue> Keys)
+internal sealed record KeyReadResult(long Revision, List<EtcdKeyValue> KeyValues)
 {
     /// <summary>The create revision before which the log is gone.</summary>
     public long LogStartRevision => this["floor"]?.ValueAsNumber ?? 0;
 
-    public EtcdKeyValue? this[string name] => Keys.Find(key => key.Name == name);
+    public EtcdKeyValue? this[string name] => KeyValues.Find(key => key.Name == name);
 
     public IEnumerable<EtcdKeyValue> GetKeysWithPrefix(string prefix) =>
-        Keys.Where(key => key.Name.StartsWith(prefix, StringComparison.Ordinal));
+        KeyValues.Where(key => key.Name.StartsWith(prefix, StringComparison.Ordinal));
 }

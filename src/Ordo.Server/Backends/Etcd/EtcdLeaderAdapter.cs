@@ -29,10 +29,10 @@ internal sealed class EtcdLeaderAdapter
     private readonly ulong _incarnation;
     private readonly Queue<ReadOnlyMemory<byte>> _pendingCommands = new();
     private readonly BatchLingerPolicy _lingerPolicy = new();
-    private readonly List<long> _pendingReads = [];
+    private readonly List<long> _pendingReadIds = [];
     private readonly List<(long Revision, long RequestId)> _confirmedReads = [];
     private readonly Queue<(LogIndex LastIndex, long Revision)> _batchesAfterSnapshot = new();
-    private readonly Dictionary<MemberId, BatchId> _lastBatchByMember = []; // Up to these, the batches of each member bring nothing new.
+    private readonly Dictionary<MemberId, BatchId> _lastBatchIdByMember = []; // Up to these, the batches of each member bring nothing new.
     private readonly List<ReadOnlyMemory<byte>> _decodedCommands = [];
     private LogIndex _lastIndex;
     private LogIndex _matchIndex;
@@ -52,9 +52,9 @@ internal sealed class EtcdLeaderAdapter
         ResetToSnapshot(recovered.RaftState.SnapshotIndex, recovered.RaftState.SnapshotTerm);
         foreach (var member in Enumerable.Range(1, MemberId.MaxValue).Select(number => new MemberId(number)))
         {
-            if (recovered.State.GetLastAppliedCommand(member) is (var incarnation, > 0 and var number))
+            if (recovered.State.GetLastAppliedCommandId(member) is (var incarnation, > 0 and var number))
             {
-                _lastBatchByMember[member] = new BatchId(member, incarnation, number);
+                _lastBatchIdByMember[member] = new BatchId(member, incarnation, number);
             }
         }
     }
@@ -65,13 +65,13 @@ internal sealed class EtcdLeaderAdapter
     /// <summary>
     /// The create revision of the newest batch that the member got: it must be there as long as no newer one is.
     /// </summary>
-    public long LastRevision { get; private set; }
+    public long LastBatchRevision { get; private set; }
 
     /// <summary>That batch; null while the member has only its snapshot.</summary>
     public EtcdKeyValue? LastBatch { get; private set; }
 
     /// <summary>The batch of this member that etcd has taken, and not delivered yet: it must be there, too.</summary>
-    public string? PendingBatchKey => _isPutInFlight ? null : _inFlightBatchKey;
+    public string? StoredUnappliedBatchKey => _isPutInFlight ? null : _inFlightBatchKey;
 
     /// <summary>
     /// The newest batch that a durable snapshot of the member covers: this one must stay, and what was before it may
@@ -93,14 +93,14 @@ internal sealed class EtcdLeaderAdapter
     /// <summary>
     /// Up to where the member has a snapshot that comes in; <see cref="long.MaxValue"/> once it is its state.
     /// </summary>
-    public long InstalledSnapshotBytes { get; private set; }
+    public long AcknowledgedSnapshotBytes { get; private set; }
 
     public EtcdClusterClock ClusterClock { get; } = new();
 
     private ulong FirstPendingCommandNumber => _nextCommandNumber - (ulong)_pendingCommands.Count;
 
     /// <summary>Takes what the member says to its leader.</summary>
-    public void Receive(PeerMessage message)
+    public void ReceiveFromMember(PeerMessage message)
     {
         switch (message)
         {
@@ -108,15 +108,17 @@ internal sealed class EtcdLeaderAdapter
                 HandleForwardedCommands(forwarded);
                 break;
             case ReadIndexRequest read:
-                _pendingReads.Add(read.RequestId);
+                _pendingReadIds.Add(read.RequestId);
                 break;
             case SnapshotProgress progress:
-                InstalledSnapshotBytes = Math.Max(InstalledSnapshotBytes, progress.NextOffset);
+                AcknowledgedSnapshotBytes = Math.Max(AcknowledgedSnapshotBytes, progress.NextOffset);
                 break;
             case AppendAccepted accepted:
                 _matchIndex = LogIndex.Max(_matchIndex, accepted.MatchIndex);
-                InstalledSnapshotBytes =
-                    _hasInstalledSnapshot && accepted.MatchIndex >= _lastIndex ? long.MaxValue : InstalledSnapshotBytes;
+                AcknowledgedSnapshotBytes =
+                    _hasInstalledSnapshot && accepted.MatchIndex >= _lastIndex
+                        ? long.MaxValue
+                        : AcknowledgedSnapshotBytes;
                 break;
             case AppendRejected rejected:
                 throw new MemberInvariantException(
@@ -139,7 +141,7 @@ internal sealed class EtcdLeaderAdapter
         ); // What was under way may be in it.
         if (chunk.Offset == 0)
         {
-            (InstalledSnapshotBytes, LastBatch) = (0, null); // It may be the second one in this life.
+            (AcknowledgedSnapshotBytes, LastBatch) = (0, null); // It may be the second one in this life.
             _batchesAfterSnapshot.Clear();
         }
 
@@ -182,11 +184,11 @@ internal sealed class EtcdLeaderAdapter
     /// <summary>
     /// Whether the log goes on with the member's newest batch, and with no other that got its revision after a restore.
     /// </summary>
-    /// <param name="first">The oldest one from <see cref="LastRevision"/> on.</param>
+    /// <param name="first">The oldest one from <see cref="LastBatchRevision"/> on.</param>
     public bool MatchesLastBatch(EtcdKeyValue? first) =>
-        LastRevision <= RestoredStateRevision
+        LastBatchRevision <= RestoredStateRevision
         || (
-            first?.CreateRevision == LastRevision
+            first?.CreateRevision == LastBatchRevision
             && (
                 LastBatch is not null
                     ? first.Name == LastBatch.Name
@@ -226,8 +228,8 @@ internal sealed class EtcdLeaderAdapter
     /// </summary>
     public List<long> DequeueReads()
     {
-        List<long> reads = [.. _pendingReads];
-        _pendingReads.Clear();
+        List<long> reads = [.. _pendingReadIds];
+        _pendingReadIds.Clear();
         return reads;
     }
 
@@ -242,7 +244,7 @@ internal sealed class EtcdLeaderAdapter
         List<KeyRange> ranges = [];
         var from = BatchId.LogKeyPrefix;
         foreach (
-            var lastKey in _lastBatchByMember
+            var lastKey in _lastBatchIdByMember
                 .Values.Select(batchId => batchId.ToString())
                 .Order(StringComparer.Ordinal)
                 .Take(MaxRangesPerTransaction)
@@ -264,7 +266,7 @@ internal sealed class EtcdLeaderAdapter
             .GetKeysWithPrefix(BatchId.LogKeyPrefix)
             .Select(batch => batch.CreateRevision)
             .Append(result.LogStartRevision)
-            .Append(LastRevision)
+            .Append(LastBatchRevision)
             .Max();
         _confirmedReads.AddRange(reads.Select(requestId => (revision, requestId)));
         ReplyToConfirmedReads();
@@ -273,11 +275,11 @@ internal sealed class EtcdLeaderAdapter
     private void ResetToSnapshot(LogIndex index, Term term)
     {
         (_lastIndex, _matchIndex, _lastTerm) = (index, index, term);
-        LastRevision = SnapshotRevision = term.Value >> BatchOffsetBits;
-        _appendedRevision = LastRevision > RestoredStateRevision ? LastRevision - 1 : LastRevision; // A snapshot may end within a batch, whose rest comes again.
+        LastBatchRevision = SnapshotRevision = term.Value >> BatchOffsetBits;
+        _appendedRevision = LastBatchRevision > RestoredStateRevision ? LastBatchRevision - 1 : LastBatchRevision; // A snapshot may end within a batch, whose rest comes again.
     }
 
-    private bool IsNewBatch(BatchId batchId) => batchId.IsAfter(_lastBatchByMember.GetValueOrDefault(batchId.Member));
+    private bool IsNewBatch(BatchId batchId) => batchId.IsAfter(_lastBatchIdByMember.GetValueOrDefault(batchId.Member));
 
     private void AppendBatch(EtcdKeyValue batch, Instant now)
     {
@@ -311,12 +313,12 @@ internal sealed class EtcdLeaderAdapter
             );
         }
 
-        (LastRevision, LastBatch, _appendedRevision) = (batch.CreateRevision, batch, batch.CreateRevision);
+        (LastBatchRevision, LastBatch, _appendedRevision) = (batch.CreateRevision, batch, batch.CreateRevision);
         if (_decodedCommands is [var first, ..])
         {
-            _lastBatchByMember[batchId.Member] = IsNewBatch(batchId)
+            _lastBatchIdByMember[batchId.Member] = IsNewBatch(batchId)
                 ? batchId
-                : _lastBatchByMember.GetValueOrDefault(batchId.Member, batchId);
+                : _lastBatchIdByMember.GetValueOrDefault(batchId.Member, batchId);
             _decodedCommands[0] = CommandCodec.CopyWithTimestamp(first.Span, clusterTimeMs);
             SendEntries();
         }
@@ -326,11 +328,12 @@ internal sealed class EtcdLeaderAdapter
     private void SendEntries()
     {
         var (previous, previousTerm) = (_lastIndex, _lastTerm);
-        var skipCount = (int)Math.Clamp(_lastTerm.Value - (LastRevision << BatchOffsetBits), 0, _decodedCommands.Count);
+        var skipCount = (int)
+            Math.Clamp(_lastTerm.Value - (LastBatchRevision << BatchOffsetBits), 0, _decodedCommands.Count);
         var entries = new RaftEntry[_decodedCommands.Count - skipCount];
         for (var offset = skipCount; offset < _decodedCommands.Count; offset++)
         {
-            (_lastIndex, _lastTerm) = (_lastIndex + 1, new Term((LastRevision << BatchOffsetBits) + offset + 1));
+            (_lastIndex, _lastTerm) = (_lastIndex + 1, new Term((LastBatchRevision << BatchOffsetBits) + offset + 1));
             entries[offset - skipCount] = new RaftEntry(
                 _lastIndex,
                 _lastTerm,
@@ -341,7 +344,7 @@ internal sealed class EtcdLeaderAdapter
 
         if (entries.Length > 0)
         {
-            _batchesAfterSnapshot.Enqueue((_lastIndex, LastRevision));
+            _batchesAfterSnapshot.Enqueue((_lastIndex, LastBatchRevision));
             Outbox.Add(new AppendRequest(LeaderTerm, previous, previousTerm, _lastIndex, entries));
         }
     }

@@ -3,17 +3,17 @@ namespace Ordo.Server.Backends.Etcd;
 /// <summary>Which etcd orders, and how to speak to it.</summary>
 /// <param name="Servers">Its members, as <c>host:port</c>, or as addresses that begin with <c>https://</c>.</param>
 /// <param name="KeyPrefix">Below it lies everything that is Ordo's: each cluster needs its own.</param>
-/// <param name="MaxBytes">How much etcd may hold before commands are refused.</param>
-/// <param name="User">A user of etcd as <c>name:password</c>; empty for none.</param>
+/// <param name="MaxDatabaseBytes">How much etcd may hold before commands are refused.</param>
+/// <param name="UserAndPassword">A user of etcd as <c>name:password</c>; empty for none.</param>
 /// <param name="CaFile">A file in PEM with the roots that certify etcd; empty for those of the system.</param>
 /// <param name="CertificateFile">A file in PEM with the certificate that this member shows; empty for none.</param>
-/// <param name="KeyFile">A file in PEM with the key of that.</param>
+/// <param name="PrivateKeyFile">A file in PEM with the key of that.</param>
 internal sealed record EtcdOptions(
     IReadOnlyList<string> Servers,
     string KeyPrefix = "ordo/",
-    long MaxBytes = 1L << 30,
-    string User = "",
+    long MaxDatabaseBytes = 1L << 30,
+    string UserAndPassword = "",
     string CaFile = "",
     string CertificateFile = "",
-    string KeyFile = ""
+    string PrivateKeyFile = ""
 );

@@ -68,7 +68,7 @@ internal sealed class EtcdPresence(EtcdConnection etcd, EtcdKeyStore keys, LogBa
             if (
                 LocalStatus is { } status
                 && (
-                    published?.Lease != _leaseId
+                    published?.LeaseId != _leaseId
                     || published.DecodeMessage<MemberStatus>().AppliedIndex != status.AppliedIndex
                 )
             )
@@ -79,7 +79,7 @@ internal sealed class EtcdPresence(EtcdConnection etcd, EtcdKeyStore keys, LogBa
             }
 
             return result["age"] is { } clockOwner
-                ? clockOwner.Lease == _leaseId
+                ? clockOwner.LeaseId == _leaseId
                 : await keys.WriteIfAsync(keys.IfAbsent("age"), keys.CreatePutOp("age", $"{_self}", _leaseId));
         }
         catch (RpcException failure) when (failure.StatusCode == StatusCode.NotFound)

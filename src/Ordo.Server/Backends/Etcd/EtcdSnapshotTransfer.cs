@@ -17,7 +17,7 @@ internal sealed class EtcdSnapshotTransfer(
 {
     private readonly MemberId _self = context.Handshake.From;
 
-    private string RequestKey => $"wanted/{_self}";
+    private string SnapshotRequestKey => $"wanted/{_self}";
 
     /// <summary>
     /// Tells where the snapshot ends with which the member begins, whatever was told before: it needs no other one.
@@ -25,16 +25,16 @@ internal sealed class EtcdSnapshotTransfer(
     public Task ResetTransferKeysAsync() =>
         keys.WriteAsync(
             keys.CreatePutOp($"covered/{_self}", etcdLeader.Query(leader => leader.SnapshotRevision)),
-            keys.CreateDeleteOp(RequestKey),
+            keys.CreateDeleteOp(SnapshotRequestKey),
             keys.CreateDeleteOp($"snapshot/{_self}/")
         );
 
     /// <summary>Asks for a snapshot, and gives it to the member.</summary>
     public async Task ReceiveAsync(CancellationToken stop)
     {
-        await keys.WriteAsync(keys.CreatePutOp(RequestKey, ""));
+        await keys.WriteAsync(keys.CreatePutOp(SnapshotRequestKey, ""));
         while (
-            (await keys.ReadAsync(RequestKey))[RequestKey]?.ValueAsText is not { Length: > 0 } sender
+            (await keys.ReadAsync(SnapshotRequestKey))[SnapshotRequestKey]?.ValueAsText is not { Length: > 0 } sender
             || !await TryInstallAsync(sender)
         )
         {
@@ -72,9 +72,9 @@ internal sealed class EtcdSnapshotTransfer(
     {
         for (var offset = 0L; offset < long.MaxValue; )
         {
-            if ((await keys.ReadAsync($"snapshot/{_self}/{sender}/{offset:x16}")).Keys is not [var stored])
+            if ((await keys.ReadAsync($"snapshot/{_self}/{sender}/{offset:x16}")).KeyValues is not [var stored])
             {
-                await keys.WriteAsync(keys.CreatePutOp(RequestKey, "")); // A lender whose answer was lost has taken it back.
+                await keys.WriteAsync(keys.CreatePutOp(SnapshotRequestKey, "")); // A lender whose answer was lost has taken it back.
                 return false;
             }
 
@@ -88,7 +88,7 @@ internal sealed class EtcdSnapshotTransfer(
 
             etcdLeader.Update(leader => leader.SendSnapshotChunk(chunk));
             offset = offset + chunk.Bytes.Length < chunk.TotalBytes ? offset + chunk.Bytes.Length : long.MaxValue;
-            if (!await etcdLeader.WaitUntilAsync(leader => leader.InstalledSnapshotBytes >= offset))
+            if (!await etcdLeader.WaitUntilAsync(leader => leader.AcknowledgedSnapshotBytes >= offset))
             {
                 return false;
             }

@@ -13,7 +13,7 @@ internal sealed class SynchronizedEtcdLeaderAdapter(EtcdLeaderAdapter leader, Ac
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30); // A disk that is full saves nothing, and does not say so.
 
     private readonly Lock _lock = new();
-    private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _closedSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private (Func<EtcdLeaderAdapter, bool> Condition, TaskCompletionSource Completion)? _waiter;
 
     public static Instant Now => new((long)Stopwatch.GetElapsedTime(0).TotalMicroseconds);
@@ -52,9 +52,9 @@ internal sealed class SynchronizedEtcdLeaderAdapter(EtcdLeaderAdapter leader, Ac
     {
         var completion = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Update(_ => _waiter = (condition, completion));
-        return await Task.WhenAny(completion.Task, _closed.Task, Task.Delay(WaitTimeout)) == completion.Task;
+        return await Task.WhenAny(completion.Task, _closedSignal.Task, Task.Delay(WaitTimeout)) == completion.Task;
     }
 
     /// <summary>The member has ended: nobody waits for it any more.</summary>
-    public void Close() => _closed.TrySetResult();
+    public void Close() => _closedSignal.TrySetResult();
 }

@@ -64,19 +64,19 @@ internal static class ApiDocs
     public static Action<OpenApiOperation> HeaderParameter(string name, OpenApiSchema schema, string description) =>
         DescribeParameter(name, ParameterLocation.Header, schema, description, required: false);
 
-    public static Action<OpenApiOperation> SessionParameters() =>
+    public static Action<OpenApiOperation> SessionHeaderParameters() =>
         HeaderParameter(
-            SessionHeaders.SessionId,
+            SessionHeaders.SessionIdHeader,
             OpenApiSchemas.PositiveInteger,
             "The session; with it, the request is executed once."
         )
         + HeaderParameter(
-            SessionHeaders.RequestNumber,
+            SessionHeaders.RequestNumberHeader,
             OpenApiSchemas.PositiveInteger,
             "The request's number within the session, from 1 on."
         )
         + HeaderParameter(
-            SessionHeaders.LowestAwaitedRequestNumber,
+            SessionHeaders.LowestAwaitedRequestHeader,
             OpenApiSchemas.PositiveInteger,
             "The lowest request number whose answer the client still waits for."
         );
@@ -143,7 +143,7 @@ internal static class ApiDocs
                     status,
                     ReasonPhrases.GetReasonPhrase(status),
                     HttpProblem.ContentType,
-                    OpenApiSchemas.Problem
+                    OpenApiSchemas.ProblemDetails
                 )(operation);
             }
         };

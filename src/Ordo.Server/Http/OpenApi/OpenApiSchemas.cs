@@ -31,7 +31,7 @@ internal static class OpenApiSchemas
 
     public static OpenApiSchema NonNegativeInteger => IntegerRange(0, long.MaxValue);
 
-    public static OpenApiSchema Text => new() { Type = JsonSchemaType.String };
+    public static OpenApiSchema AnyString => new() { Type = JsonSchemaType.String };
 
     public static OpenApiSchema BooleanWithDefault(bool defaultValue) =>
         new() { Type = JsonSchemaType.Boolean, Default = JsonValue.Create(defaultValue) };
@@ -55,20 +55,20 @@ internal static class OpenApiSchemas
                 ("name", ResourceName),
                 ("last", Integer),
                 ("step", PositiveInteger),
-                ("keyRetentionMs", KeyRetention)
+                ("keyRetentionMs", KeyRetentionMs)
             );
-            (string ResourceName, OpenApiSchema Schema)[] registerProperties =
+            (string Name, OpenApiSchema Schema)[] registerProperties =
             [
-                ("format", Text),
-                ("formats", ListOf(Object(("from", Nullable(JsonSchemaType.String)), ("format", Text)))),
+                ("format", AnyString),
+                ("formats", ListOf(Object(("from", Nullable(JsonSchemaType.String)), ("format", AnyString)))),
                 ("period", Nullable(JsonSchemaType.String)),
-                ("yearBegins", Text),
+                ("yearBegins", AnyString),
                 ("chronological", BooleanWithDefault(false)),
                 (
                     "periods",
                     ListOf(
                         Object(
-                            ("period", Text),
+                            ("period", AnyString),
                             ("start", NonNegativeInteger),
                             ("last", Integer),
                             ("lastText", Nullable(JsonSchemaType.String)),
@@ -80,7 +80,7 @@ internal static class OpenApiSchemas
                 ),
             ];
             return registerProperties.Aggregate(sequence, static (schema, property) =>
-                WithOptionalProperty(schema, property.ResourceName, property.Schema)
+                WithOptionalProperty(schema, property.Name, property.Schema)
             );
         }
     }
@@ -91,8 +91,8 @@ internal static class OpenApiSchemas
                 "numbers",
                 ListOf(
                     Object(
-                        ("number", Text),
-                        ("period", Text),
+                        ("number", AnyString),
+                        ("period", AnyString),
                         ("id", NonNegativeInteger),
                         ("date", Nullable(JsonSchemaType.String)),
                         ("time", Nullable(JsonSchemaType.String)),
@@ -105,16 +105,16 @@ internal static class OpenApiSchemas
         );
 
     public static OpenApiSchema VoidNumberRequest =>
-        WithoutAdditionalProperties(Object(("number", Text), ("reason", Text)));
+        WithoutAdditionalProperties(Object(("number", AnyString), ("reason", AnyString)));
 
     public static OpenApiSchema VoidNumberResponse =>
-        Object(("name", ResourceName), ("number", Text), ("id", NonNegativeInteger));
+        Object(("name", ResourceName), ("number", AnyString), ("id", NonNegativeInteger));
 
     public static OpenApiSchema ClosePeriodRequest =>
         WithoutAdditionalProperties(Object(("closed", BooleanWithDefault(true))));
 
     public static OpenApiSchema ArchiveNumbersRequest =>
-        WithoutAdditionalProperties(WithOptionalProperty(Object(("position", PositiveInteger)), "period", Text));
+        WithoutAdditionalProperties(WithOptionalProperty(Object(("position", PositiveInteger)), "period", AnyString));
 
     public static OpenApiSchema ArchiveNumbersResponse => Object(("removed", NonNegativeInteger));
 
@@ -134,10 +134,10 @@ internal static class OpenApiSchemas
                     WithOptionalProperty(
                         Object(("name", ResourceName), ("first", NonNegativeInteger), ("last", NonNegativeInteger)),
                         "text",
-                        Text
+                        AnyString
                     ),
                     "texts",
-                    ListOf(Text)
+                    ListOf(AnyString)
                 ),
                 "date",
                 Date
@@ -158,7 +158,7 @@ internal static class OpenApiSchemas
                         ("keyExpires", Timestamp)
                     ),
                     "text",
-                    Text
+                    AnyString
                 ),
                 "date",
                 Date
@@ -169,7 +169,7 @@ internal static class OpenApiSchemas
 
     /// <summary>One of the two.</summary>
     public static OpenApiSchema UpdateSequenceRequest =>
-        ObjectWithOptionalProperties(("keyRetentionMs", KeyRetention), ("format", Text));
+        ObjectWithOptionalProperties(("keyRetentionMs", KeyRetentionMs), ("format", AnyString));
 
     public static OpenApiSchema CreateSequenceRequest =>
         ObjectWithOptionalProperties(
@@ -183,9 +183,9 @@ internal static class OpenApiSchemas
                     IdempotencyKeyRules.DefaultRetentionMs
                 )
             ),
-            ("format", Text),
+            ("format", AnyString),
             ("period", StringEnum("year", "month", "day")),
-            ("yearBegins", Text),
+            ("yearBegins", AnyString),
             ("chronological", BooleanWithDefault(false)),
             ("starts", new OpenApiSchema { Type = JsonSchemaType.Object, AdditionalProperties = NonNegativeInteger })
         );
@@ -206,7 +206,7 @@ internal static class OpenApiSchemas
             ("date", Date)
         );
 
-    public static OpenApiSchema Bytes => new() { Type = JsonSchemaType.String, Format = "binary" };
+    public static OpenApiSchema BinaryBody => new() { Type = JsonSchemaType.String, Format = "binary" };
 
     public static OpenApiSchema Topic =>
         Object(
@@ -220,7 +220,7 @@ internal static class OpenApiSchemas
                 Object(
                     ("maxMessages", NonNegativeInteger),
                     ("maxBytes", NonNegativeInteger),
-                    ("maxAgeMs", MaxAgeMs),
+                    ("maxAgeMs", MaxMessageAgeMs),
                     ("onlyCovered", BooleanWithDefault(false))
                 )
             ),
@@ -237,7 +237,7 @@ internal static class OpenApiSchemas
         ObjectWithOptionalProperties(
             ("maxMessages", NonNegativeInteger),
             ("maxBytes", NonNegativeInteger),
-            ("maxAgeMs", MaxAgeMs),
+            ("maxAgeMs", MaxMessageAgeMs),
             ("onlyCovered", BooleanWithDefault(false))
         );
 
@@ -263,14 +263,14 @@ internal static class OpenApiSchemas
                             Object(
                                 ("offset", PositiveInteger),
                                 ("time", Timestamp),
-                                ("type", Text),
+                                ("type", AnyString),
                                 ("cursor", Cursor)
                             ),
                             "data",
-                            Text
+                            AnyString
                         ),
                         "base64",
-                        Text
+                        AnyString
                     )
                 )
             ),
@@ -280,14 +280,14 @@ internal static class OpenApiSchemas
 
     public static OpenApiSchema OpenSessionResponse => Object(("session", PositiveInteger));
 
-    public static OpenApiSchema HealthResponse => Object(("status", Text));
+    public static OpenApiSchema HealthResponse => Object(("status", AnyString));
 
     public static OpenApiSchema TransferLeaderRequest => Object(("to", IntegerRange(1, 255)));
 
     /// <summary>One of the four changes; only an addition may be a learner.</summary>
     public static OpenApiSchema ChangeMembersRequest =>
         ObjectWithOptionalProperties(
-            ("add", Text),
+            ("add", AnyString),
             ("learner", BooleanWithDefault(false)),
             ("promote", IntegerRange(1, 255)),
             ("remove", IntegerRange(1, 255)),
@@ -299,10 +299,10 @@ internal static class OpenApiSchemas
     /// <summary>Rights by the beginnings of names; the hash is that of a token.</summary>
     public static OpenApiSchema SetUserRequest =>
         ObjectWithOptionalProperties(
-            ("tokenSha256", Text),
-            ("read", ListOf(Text)),
-            ("write", ListOf(Text)),
-            ("admin", ListOf(Text)),
+            ("tokenSha256", AnyString),
+            ("read", ListOf(AnyString)),
+            ("write", ListOf(AnyString)),
+            ("admin", ListOf(AnyString)),
             ("quotaPercent", IntegerRange(1, 100))
         );
 
@@ -310,9 +310,9 @@ internal static class OpenApiSchemas
         Object(
             ("name", ResourceName),
             ("hasToken", new OpenApiSchema { Type = JsonSchemaType.Boolean }),
-            ("read", ListOf(Text)),
-            ("write", ListOf(Text)),
-            ("admin", ListOf(Text)),
+            ("read", ListOf(AnyString)),
+            ("write", ListOf(AnyString)),
+            ("admin", ListOf(AnyString)),
             ("quotaPercent", IntegerRange(1, 100))
         );
 
@@ -323,7 +323,7 @@ internal static class OpenApiSchemas
     public static OpenApiSchema Quota =>
         Object(
             ("user", Nullable(JsonSchemaType.String)),
-            ("resource", Text),
+            ("resource", AnyString),
             ("count", NonNegativeInteger),
             ("maxCount", NonNegativeInteger),
             ("bytes", NonNegativeInteger),
@@ -355,24 +355,30 @@ internal static class OpenApiSchemas
                         ),
                         ("voter", new OpenApiSchema { Type = JsonSchemaType.Boolean }),
                         ("applied", NonNegativeInteger),
-                        ("address", Text),
-                        ("version", Text)
+                        ("address", AnyString),
+                        ("version", AnyString)
                     )
                 )
             )
         );
 
-    public static OpenApiSchema Problem =>
-        Object(("type", Text), ("title", Text), ("status", IntegerRange(400, 599)), ("detail", Text), ("code", Text));
+    public static OpenApiSchema ProblemDetails =>
+        Object(
+            ("type", AnyString),
+            ("title", AnyString),
+            ("status", IntegerRange(400, 599)),
+            ("detail", AnyString),
+            ("code", AnyString)
+        );
 
     private static OpenApiSchema Nullable(JsonSchemaType type) => new() { Type = type | JsonSchemaType.Null };
 
     private static OpenApiSchema Timestamp => new() { Type = JsonSchemaType.String, Format = "date-time" };
 
-    private static OpenApiSchema KeyRetention =>
+    private static OpenApiSchema KeyRetentionMs =>
         IntegerRange(IdempotencyKeyRules.MinRetentionMs, IdempotencyKeyRules.MaxRetentionMs);
 
-    private static OpenApiSchema MaxAgeMs => IntegerRange(0, CommandCodec.MaxTimeMs);
+    private static OpenApiSchema MaxMessageAgeMs => IntegerRange(0, CommandCodec.MaxTimeMs);
 
     private static OpenApiSchema Integer => new() { Type = JsonSchemaType.Integer, Format = "int64" };
 
@@ -387,9 +393,7 @@ internal static class OpenApiSchemas
         };
 
     /// <summary>An object of which each member may be left out, and which has no others.</summary>
-    private static OpenApiSchema ObjectWithOptionalProperties(
-        params (string ResourceName, OpenApiSchema Schema)[] properties
-    )
+    private static OpenApiSchema ObjectWithOptionalProperties(params (string Name, OpenApiSchema Schema)[] properties)
     {
         var body = WithoutAdditionalProperties(Object(properties));
         body.Required!.Clear();
@@ -410,14 +414,14 @@ internal static class OpenApiSchemas
 
     private static OpenApiSchema ListOf(OpenApiSchema items) => new() { Type = JsonSchemaType.Array, Items = items };
 
-    private static OpenApiSchema Object(params (string ResourceName, OpenApiSchema Schema)[] properties) =>
+    private static OpenApiSchema Object(params (string Name, OpenApiSchema Schema)[] properties) =>
         new()
         {
             Type = JsonSchemaType.Object,
             Properties = properties.ToDictionary(
-                property => property.ResourceName,
+                property => property.Name,
                 IOpenApiSchema (property) => property.Schema
             ),
-            Required = properties.Select(property => property.ResourceName).ToHashSet(StringComparer.Ordinal),
+            Required = properties.Select(property => property.Name).ToHashSet(StringComparer.Ordinal),
         };
 }

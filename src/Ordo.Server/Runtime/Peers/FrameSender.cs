@@ -18,7 +18,7 @@ internal sealed class FrameSender(Stream stream, MemberMetrics metrics, Cancella
     private ByteWriter _pendingBuffer = new(64 * 1024);
     private ByteWriter _sendBuffer = new(64 * 1024);
     private Task _sendTask = Task.CompletedTask;
-    private int _pendingFrames;
+    private int _pendingFrameCount;
     private bool _isSending;
     private bool _isClosed;
 
@@ -32,7 +32,7 @@ internal sealed class FrameSender(Stream stream, MemberMetrics metrics, Cancella
             if (_pendingBuffer.Length < MaxPendingBytes && !_isClosed)
             {
                 FrameCodec.Write(_pendingBuffer, message);
-                _pendingFrames++;
+                _pendingFrameCount++;
             }
         }
     }
@@ -42,7 +42,7 @@ internal sealed class FrameSender(Stream stream, MemberMetrics metrics, Cancella
     {
         lock (_lock)
         {
-            if (_isSending || _pendingFrames == 0 || _isClosed)
+            if (_isSending || _pendingFrameCount == 0 || _isClosed)
             {
                 return;
             }
@@ -88,8 +88,8 @@ internal sealed class FrameSender(Stream stream, MemberMetrics metrics, Cancella
             _sendBuffer = _sendBuffer.Length > MaxRetainedBufferBytes ? new ByteWriter(64 * 1024) : _sendBuffer;
             _sendBuffer.Clear();
             (_sendBuffer, _pendingBuffer) = (_pendingBuffer, _sendBuffer);
-            var frames = _pendingFrames;
-            _pendingFrames = 0;
+            var frames = _pendingFrameCount;
+            _pendingFrameCount = 0;
             _isSending = frames > 0;
             return _isSending ? (_sendBuffer.WrittenMemory, frames) : null;
         }

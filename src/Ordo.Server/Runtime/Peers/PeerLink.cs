@@ -25,14 +25,14 @@ internal sealed partial class PeerLink : IAsyncDisposable
     private readonly IPeerHost _host;
     private readonly ILogger _log;
     private readonly TimeProvider _time;
-    private readonly CancellationTokenSource _stop = new();
+    private readonly CancellationTokenSource _stopSource = new();
     private readonly Task _runTask;
-    private volatile FrameSender? _sender;
+    private volatile FrameSender? _frameSender;
     private int _endpointIndex;
     private bool _tryPlaintextNext; // For the next connection only: the peer may speak TLS by the one after it.
     private string? _lastError;
     private long _disconnectedAt;
-    private bool _hasWarned;
+    private bool _hasWarnedUnreachable;
 
     public PeerLink(MemberId peer, IReadOnlyList<DnsEndPoint> endpoints, IPeerHost host, ILogger log, TimeProvider time)
     {
@@ -53,27 +53,27 @@ internal sealed partial class PeerLink : IAsyncDisposable
 
     private DnsEndPoint CurrentEndpoint => Endpoints[_endpointIndex % Endpoints.Count];
 
-    public void Enqueue(PeerMessage message) => _sender?.Enqueue(message);
+    public void Enqueue(PeerMessage message) => _frameSender?.Enqueue(message);
 
-    public void Flush() => _sender?.Flush();
+    public void Flush() => _frameSender?.Flush();
 
     public async ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync();
+        await _stopSource.CancelAsync();
         await _runTask;
-        _stop.Dispose();
+        _stopSource.Dispose();
     }
 
     private async Task RunAsync()
     {
         var retryDelay = InitialRetryDelay;
-        while (!_stop.IsCancellationRequested)
+        while (!_stopSource.IsCancellationRequested)
         {
             var isReachable = false;
             try
             {
                 using var socket = CreateSocket();
-                using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
+                using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_stopSource.Token);
                 timeout.CancelAfter(DialTimeout);
                 await ConnectAsync(socket, CurrentEndpoint, timeout.Token);
                 isReachable = true;
@@ -91,7 +91,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
             catch (Exception failure) when (failure is SocketException or IOException or OperationCanceledException)
             {
                 ReportConnectionError(DescribeError(failure));
-                if (!_stop.IsCancellationRequested)
+                if (!_stopSource.IsCancellationRequested)
                 {
                     _host.OnDialFailed(_peer, isReachable);
                 }
@@ -103,7 +103,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
             }
 
             _endpointIndex++;
-            await Task.Delay(retryDelay, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(retryDelay, _stopSource.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             retryDelay = retryDelay * 2 > MaxRetryDelay ? MaxRetryDelay : retryDelay * 2;
         }
     }
@@ -249,7 +249,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
 
     private void ReportConnected()
     {
-        if (_hasWarned)
+        if (_hasWarnedUnreachable)
         {
             LogReconnected(_peer.Value, CurrentEndpoint.Host, CurrentEndpoint.Port);
         }
@@ -259,18 +259,18 @@ internal sealed partial class PeerLink : IAsyncDisposable
         }
 
         _lastError = null;
-        _hasWarned = false;
+        _hasWarnedUnreachable = false;
     }
 
     private async Task RunConnectionAsync(Stream stream)
     {
-        using var connectionClosed = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
+        using var connectionClosed = CancellationTokenSource.CreateLinkedTokenSource(_stopSource.Token);
         var sender = new FrameSender(stream, _host.Metrics, connectionClosed);
         ReportConnected();
-        _sender = sender;
+        _frameSender = sender;
         _host.OnLinkUp(_peer);
         await WaitForCloseAsync(stream, connectionClosed);
-        _sender = null;
+        _frameSender = null;
         await sender.CloseAsync();
         _disconnectedAt = _time.GetTimestamp();
         ReportConnectionError(DescribeError(sender.SendError ?? new OperationCanceledException()));
@@ -338,7 +338,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
     /// </summary>
     private void ReportConnectionError(string error)
     {
-        if (_stop.IsCancellationRequested)
+        if (_stopSource.IsCancellationRequested)
         {
             return;
         }
@@ -349,9 +349,9 @@ internal sealed partial class PeerLink : IAsyncDisposable
         }
 
         var downtime = _time.GetElapsedTime(_disconnectedAt);
-        if (!_hasWarned && downtime >= UnreachableWarningDelay)
+        if (!_hasWarnedUnreachable && downtime >= UnreachableWarningDelay)
         {
-            _hasWarned = true;
+            _hasWarnedUnreachable = true;
             LogUnreachable(_peer.Value, CurrentEndpoint.Host, CurrentEndpoint.Port, (int)downtime.TotalSeconds, error);
         }
         else if (error != _lastError)

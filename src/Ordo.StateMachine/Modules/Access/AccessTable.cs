@@ -65,7 +65,7 @@ public sealed class AccessTable : IStateFeature
             return CommandResult.FromStatus(CommandStatus.Ok) with { AlreadyExisted = true };
         }
 
-        var existing = Users.FirstOrDefault(user => user.Name == request.Name);
+        var existing = Users.FirstOrDefault(user => user.Name == request.UserName);
         var isRevocation = request.Rules.Count == 0;
         if (isRevocation && existing is null)
         {
@@ -129,11 +129,11 @@ public sealed class AccessTable : IStateFeature
     private AccessUser ApplyGrant(SetAccessCommand request, AccessUser? existing, ulong position)
     {
         var user = existing
-            ?? request.User with
+            ?? request.RequestedUser with
             {
                 Id = position,
                 TokenId = position,
-                CertificatesValidAfterMs = _revocations.GetLastRevokedAtMs(request.Name),
+                CertificatesValidAfterMs = _revocations.GetLastRevokedAtMs(request.UserName),
             };
         if (!request.TokenHash.IsEmpty && !request.TokenHash.Span.SequenceEqual(user.TokenHash.Span))
         {

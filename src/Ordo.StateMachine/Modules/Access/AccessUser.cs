@@ -142,7 +142,7 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IRe
 /// Whether it does nothing once there is a user: each member of a new cluster asks for the first admin.
 /// </param>
 public sealed record SetAccessCommand(
-    string Name,
+    string UserName,
     ReadOnlyMemory<byte> TokenHash,
     IReadOnlyList<AccessRule> Rules,
     bool OnlyIfNoUsers = false
@@ -151,15 +151,15 @@ public sealed record SetAccessCommand(
     /// <summary>The user's share of each quota, from 1 to 100, or 0 to keep the current one.</summary>
     public int QuotaPercent { get; init; }
 
-    internal AccessUser User => new(Name, TokenHash, Rules) { QuotaPercent = QuotaPercent };
+    internal AccessUser RequestedUser => new(UserName, TokenHash, Rules) { QuotaPercent = QuotaPercent };
 
     internal override CommandKind Kind => CommandKind.SetAccess;
 
-    public override string? Validate() => User.Validate();
+    public override string? Validate() => RequestedUser.Validate();
 
     internal override void WriteFields(ByteWriter writer)
     {
-        User.WriteTo(writer);
+        RequestedUser.WriteTo(writer);
         writer.WriteBool(OnlyIfNoUsers);
     }
 

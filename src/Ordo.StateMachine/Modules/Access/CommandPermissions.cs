@@ -43,8 +43,8 @@ public static class CommandPermissions
             RemoveSequenceCommand remove => remove.Name,
             SetKeyRetentionCommand set => set.Name,
             ReleaseFenceCommand release => release.Name,
-            RegisterCommand register => register.Name,
-            TopicCommand topic => topic.Topic,
+            RegisterCommand register => register.RegisterName,
+            TopicCommand topic => topic.TopicName,
             _ => "",
         };
 }

@@ -12,7 +12,7 @@ namespace Ordo.StateMachine;
 /// </remarks>
 internal sealed class UserRevocationTable(ContentHash contentHash)
 {
-    internal const int MaxNames = 10_000;
+    internal const int MaxUserNames = 10_000;
 
     /// <summary>The entry for all names whose revocations were evicted or lost. No user has this name.</summary>
     private const string AllNamesKey = "";
@@ -27,7 +27,7 @@ internal sealed class UserRevocationTable(ContentHash contentHash)
     public void Add(string name, long timeMs)
     {
         RecordLatestRevocation(name, timeMs);
-        while (_revokedAtMsByName.Count > MaxNames)
+        while (_revokedAtMsByName.Count > MaxUserNames)
         {
             var oldest = _revokedAtMsByName.Where(entry => entry.Key != AllNamesKey).MinBy(entry => entry.Value);
             Remove(oldest.Key);
@@ -47,7 +47,7 @@ internal sealed class UserRevocationTable(ContentHash contentHash)
     {
         var name = fields.ReadString();
         var timeMs = (long)fields.ReadVarUInt64();
-        var isValid = !fields.HasFailed && timeMs >= 0 && _revokedAtMsByName.Count < MaxNames;
+        var isValid = !fields.HasFailed && timeMs >= 0 && _revokedAtMsByName.Count < MaxUserNames;
         if (!isValid || !_revokedAtMsByName.TryAdd(name, timeMs))
         {
             return false;
@@ -73,13 +73,13 @@ internal sealed class UserRevocationTable(ContentHash contentHash)
         }
     }
 
-    private readonly record struct RevocationRow(string Name, long TimeMs) : IStateRecord
+    private readonly record struct RevocationRow(string UserName, long RevokedAtMs) : IStateRecord
     {
         public void WriteTo(ByteWriter writer)
         {
             writer.WriteByte((byte)RecordKind.Revocation);
-            writer.WriteString(Name);
-            writer.WriteVarUInt64((ulong)TimeMs);
+            writer.WriteString(UserName);
+            writer.WriteVarUInt64((ulong)RevokedAtMs);
         }
     }
 

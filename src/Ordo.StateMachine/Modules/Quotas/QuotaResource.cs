@@ -45,10 +45,10 @@ internal static class MemoryFootprint
     /// <summary>The longest encoding of the three numbers and the owner that follow the text of a key.</summary>
     private const int IdempotencyKeyMetadataBytes = 32;
 
-    public static QuotaUsage Session => new(1, 256);
+    public static QuotaUsage PerSession => new(1, 256);
 
     /// <summary>The object that holds a part of a checkpoint. Its bytes count as <see cref="ForMessages"/>.</summary>
-    public static QuotaUsage CheckpointPart => new(0, 48);
+    public static QuotaUsage PerCheckpointPart => new(0, 48);
 
     public static QuotaUsage ForSequence(int nameLength) => new(1, 640 + (2 * nameLength));
 

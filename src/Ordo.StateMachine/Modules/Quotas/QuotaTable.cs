@@ -57,13 +57,13 @@ public sealed class QuotaTable : IStateFeature
     public QuotaUsage GetLimit(QuotaResource resource) =>
         resource switch
         {
-            QuotaResource.Sequences => GetTableLimit(_limits.MaxSequences, percent: 16),
-            QuotaResource.Keys => GetTableLimit(_limits.MaxIdempotencyKeys, percent: 36),
-            QuotaResource.Registers => GetTableLimit(_limits.MaxRegisterNumbers, percent: 24),
-            QuotaResource.Sessions => GetTableLimit(_limits.MaxSessions, percent: 3),
-            QuotaResource.Responses => GetTableLimit(_limits.MaxStoredResponses, percent: 14),
-            QuotaResource.Topics => GetTableLimit(_limits.MaxTopics, percent: 6),
-            QuotaResource.Consumers => GetTableLimit(_limits.MaxTopics, percent: 1),
+            QuotaResource.Sequences => GetShareOfTableQuota(_limits.MaxSequences, percent: 16),
+            QuotaResource.Keys => GetShareOfTableQuota(_limits.MaxIdempotencyKeys, percent: 36),
+            QuotaResource.Registers => GetShareOfTableQuota(_limits.MaxRegisterNumbers, percent: 24),
+            QuotaResource.Sessions => GetShareOfTableQuota(_limits.MaxSessions, percent: 3),
+            QuotaResource.Responses => GetShareOfTableQuota(_limits.MaxStoredResponses, percent: 14),
+            QuotaResource.Topics => GetShareOfTableQuota(_limits.MaxTopics, percent: 6),
+            QuotaResource.Consumers => GetShareOfTableQuota(_limits.MaxTopics, percent: 1),
             QuotaResource.Messages => new QuotaUsage(0, _currentQuotas.MaxTopicBytes),
             _ => throw new UnreachableException(),
         };
@@ -203,7 +203,7 @@ public sealed class QuotaTable : IStateFeature
             _ => throw new UnreachableException(),
         };
 
-    private QuotaUsage GetTableLimit(int count, int percent) =>
+    private QuotaUsage GetShareOfTableQuota(int count, int percent) =>
         new(count, _currentQuotas.MaxTableBytes * percent / 100);
 
     private sealed class QuotasSnapshotSection(Quotas quotas) : ISnapshotSection

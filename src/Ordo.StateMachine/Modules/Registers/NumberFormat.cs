@@ -10,9 +10,9 @@ namespace Ordo.StateMachine;
 /// <remarks>Each field but the id always has the same length, so that a text can be read back.</remarks>
 public sealed class NumberFormat
 {
-    public const int MaxLength = 100;
+    public const int MaxPatternLength = 100;
 
-    private const int MaxDigits = 18; // The longest id has 19.
+    private const int MaxPaddedIdDigits = 18; // The longest id has 19.
     private const string AllowedFieldsText =
         "allowed: {id}, {id:00000}, {yyyy}, {yy}, {MM}, {dd}, {end:yyyy} and {end:yy}";
 
@@ -27,9 +27,9 @@ public sealed class NumberFormat
     };
 
     private readonly PeriodRule _periodRule;
-    private readonly List<FormatSegment> _prefix = [];
-    private readonly List<FormatSegment> _suffix = [];
-    private int _minDigits;
+    private readonly List<FormatSegment> _prefixSegments = [];
+    private readonly List<FormatSegment> _suffixSegments = [];
+    private int _minIdDigits;
 
     private NumberFormat(string text, PeriodRule rule) => (Pattern, _periodRule) = (text, rule);
 
@@ -64,9 +64,9 @@ public sealed class NumberFormat
         var periodStart = _periodRule.GetPeriodStart(date);
         return new NumberTemplate(
             date,
-            RenderSegments(_prefix, date, periodStart),
-            _minDigits,
-            RenderSegments(_suffix, date, periodStart)
+            RenderSegments(_prefixSegments, date, periodStart),
+            _minIdDigits,
+            RenderSegments(_suffixSegments, date, periodStart)
         );
     }
 
@@ -75,7 +75,7 @@ public sealed class NumberFormat
     public bool TryParseNumber(string text, out DateOnly date, out long id)
     {
         (date, id) = (default, 0);
-        var (prefixLength, suffixLength) = (GetSegmentsLength(_prefix), GetSegmentsLength(_suffix));
+        var (prefixLength, suffixLength) = (GetSegmentsLength(_prefixSegments), GetSegmentsLength(_suffixSegments));
         var digits = text.Length - prefixLength - suffixLength;
         if (
             digits < 1
@@ -85,15 +85,15 @@ public sealed class NumberFormat
                 CultureInfo.InvariantCulture,
                 out id
             )
-            || digits != Math.Max(_minDigits, id.ToString(CultureInfo.InvariantCulture).Length)
+            || digits != Math.Max(_minIdDigits, id.ToString(CultureInfo.InvariantCulture).Length)
         )
         {
             return false;
         }
 
         var values = new int[(int)FormatField.Id];
-        return TryParseSegments(text.AsSpan(0, prefixLength), _prefix, values)
-            && TryParseSegments(text.AsSpan(text.Length - suffixLength), _suffix, values)
+        return TryParseSegments(text.AsSpan(0, prefixLength), _prefixSegments, values)
+            && TryParseSegments(text.AsSpan(text.Length - suffixLength), _suffixSegments, values)
             && TryBuildDateFromFields(values, out date);
     }
 
@@ -102,14 +102,16 @@ public sealed class NumberFormat
     /// </summary>
     public bool CanCollideWith(NumberFormat other)
     {
-        for (var digits = _minDigits; digits <= MaxDigits + 1; digits++)
+        for (var digits = _minIdDigits; digits <= MaxPaddedIdDigits + 1; digits++)
         {
             var cells = GetCharacterLayout(digits);
             var otherDigits =
-                cells.Count - other.GetSegmentsLength(other._prefix) - other.GetSegmentsLength(other._suffix);
+                cells.Count
+                - other.GetSegmentsLength(other._prefixSegments)
+                - other.GetSegmentsLength(other._suffixSegments);
             if (
-                otherDigits >= other._minDigits
-                && otherDigits <= MaxDigits + 1
+                otherDigits >= other._minIdDigits
+                && otherDigits <= MaxPaddedIdDigits + 1
                 && CanLayoutsCollide(cells, other.GetCharacterLayout(otherDigits))
             )
             {
@@ -125,7 +127,7 @@ public sealed class NumberFormat
     private static (NumberFormat? Format, string? Error) ParseCore(string? text, PeriodRule rule)
     {
         if (
-            text is not { Length: > 0 and <= MaxLength }
+            text is not { Length: > 0 and <= MaxPatternLength }
             || text.Trim() != text
             || text.Any(char.IsControl)
             || !IsValidUnicode(text)
@@ -133,7 +135,7 @@ public sealed class NumberFormat
         {
             return (
                 null,
-                $"A format must be 1 to {MaxLength} characters without spaces at its ends, such as INV-{{yyyy}}-{{id:00000}}."
+                $"A format must be 1 to {MaxPatternLength} characters without spaces at its ends, such as INV-{{yyyy}}-{{id:00000}}."
             );
         }
 
@@ -157,7 +159,7 @@ public sealed class NumberFormat
 
     private string? ParseSegments(string text)
     {
-        var segments = _prefix;
+        var segments = _prefixSegments;
         for (var index = 0; index < text.Length; )
         {
             var next = text.AsSpan(index).IndexOfAny('{', '}') is >= 0 and var found ? index + found : text.Length;
@@ -182,17 +184,17 @@ public sealed class NumberFormat
                 name == "id"
                 || (
                     name.StartsWith("id:", StringComparison.Ordinal)
-                    && name.Length is > 3 and <= 3 + MaxDigits
+                    && name.Length is > 3 and <= 3 + MaxPaddedIdDigits
                     && name.AsSpan(3).Trim('0').IsEmpty
                 )
             )
             {
-                if (_minDigits > 0)
+                if (_minIdDigits > 0)
                 {
                     return "A format has {id} once.";
                 }
 
-                (_minDigits, segments) = (Math.Max(1, name.Length - 3), _suffix);
+                (_minIdDigits, segments) = (Math.Max(1, name.Length - 3), _suffixSegments);
             }
             else if (FieldsByName.TryGetValue(name, out var field))
             {
@@ -208,7 +210,7 @@ public sealed class NumberFormat
             index = end + 1;
         }
 
-        return _minDigits > 0 ? null : "A format needs {id}, the number itself, such as INV-{yyyy}-{id:00000}.";
+        return _minIdDigits > 0 ? null : "A format needs {id}, the number itself, such as INV-{yyyy}-{id:00000}.";
     }
 
     /// <summary>Numbers that start again need what tells their periods apart.</summary>
@@ -236,7 +238,8 @@ public sealed class NumberFormat
             : $"Numbers that start again each {_periodRule.KindText} need {missingField} in their format: otherwise two would have the same text.";
     }
 
-    private bool HasField(FormatField field) => _prefix.Concat(_suffix).Any(segment => segment.Field == field);
+    private bool HasField(FormatField field) =>
+        _prefixSegments.Concat(_suffixSegments).Any(segment => segment.Field == field);
 
     private int GetSegmentsLength(List<FormatSegment> segments) => segments.Sum(static segment => segment.Text.Length);
 
@@ -322,7 +325,9 @@ public sealed class NumberFormat
     {
         var cells = new List<(FormatField, int)>();
         foreach (
-            var segment in _prefix.Append(new FormatSegment(FormatField.Id, new string('0', digits))).Concat(_suffix)
+            var segment in _prefixSegments
+                .Append(new FormatSegment(FormatField.Id, new string('0', digits)))
+                .Concat(_suffixSegments)
         )
         {
             cells.AddRange(

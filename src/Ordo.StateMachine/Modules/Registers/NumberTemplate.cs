@@ -8,12 +8,12 @@ namespace Ordo.StateMachine;
 /// <summary>
 /// How the numbers of one date are printed: what stands before and behind the id, and how many digits it has at least.
 /// </summary>
-public sealed record NumberTemplate(DateOnly Date, string Prefix, int MinDigits, string Suffix)
+public sealed record NumberTemplate(DateOnly DocumentDate, string Prefix, int MinDigits, string Suffix)
 {
     private const string ZeroPadding = "000000000000000000";
 
     /// <summary>The date as answers have it, such as 2026-12-31.</summary>
-    public string DateText { get; } = Date.ToString("O", CultureInfo.InvariantCulture);
+    public string DocumentDateText { get; } = DocumentDate.ToString("O", CultureInfo.InvariantCulture);
 
     public string Format(long id)
     {
@@ -36,7 +36,7 @@ public sealed record NumberTemplate(DateOnly Date, string Prefix, int MinDigits,
 
     internal void WriteTo(ByteWriter writer)
     {
-        writer.WriteVarUInt64((ulong)Date.DayNumber);
+        writer.WriteVarUInt64((ulong)DocumentDate.DayNumber);
         writer.WriteString(Prefix);
         writer.WriteByte((byte)MinDigits);
         writer.WriteString(Suffix);

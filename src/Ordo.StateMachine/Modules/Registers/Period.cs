@@ -34,7 +34,11 @@ internal sealed class Period(PeriodRow row)
     /// </remarks>
     public NumberTemplate GetNumberTemplate(DateOnly date, NumberFormat format)
     {
-        if (_cachedTemplate is { } cached && cached.Template.Date == date && ReferenceEquals(cached.Format, format))
+        if (
+            _cachedTemplate is { } cached
+            && cached.Template.DocumentDate == date
+            && ReferenceEquals(cached.Format, format)
+        )
         {
             return cached.Template;
         }
@@ -55,7 +59,7 @@ internal sealed class Period(PeriodRow row)
     }
 
     /// <summary>The place of a void number; the complement of where it would stand when it is none.</summary>
-    public int FindVoidedIndex(long id)
+    public int FindVoidedNumberIndex(long id)
     {
         var (low, high) = (0, VoidedNumbers.Count);
         while (low < high)

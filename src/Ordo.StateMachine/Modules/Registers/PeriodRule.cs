@@ -31,7 +31,7 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
     /// <summary>The name of the only period of a register whose numbers never start again.</summary>
     public const string SinglePeriodName = "all";
 
-    private const string DayFormat = "yyyy-MM-dd";
+    private const string IsoDateFormat = "yyyy-MM-dd";
 
     private const int JanuaryFirst = 101;
 
@@ -80,11 +80,11 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
     public static string? ValidateDate(DateOnly date) =>
         date >= MinDate && date <= MaxDate
             ? null
-            : $"A date must be {MinDate.ToString(DayFormat, CultureInfo.InvariantCulture)} to {MaxDate.ToString(DayFormat, CultureInfo.InvariantCulture)}.";
+            : $"A date must be {MinDate.ToString(IsoDateFormat, CultureInfo.InvariantCulture)} to {MaxDate.ToString(IsoDateFormat, CultureInfo.InvariantCulture)}.";
 
     /// <summary>Reads a date such as 2026-12-31; false for any other text, and for days that do not exist.</summary>
     public static bool TryParseDate(string? text, out DateOnly date) =>
-        DateOnly.TryParseExact(text, DayFormat, CultureInfo.InvariantCulture, DateTimeStyles.None, out date);
+        DateOnly.TryParseExact(text, IsoDateFormat, CultureInfo.InvariantCulture, DateTimeStyles.None, out date);
 
     /// <summary>The first day of the period that a date is in.</summary>
     public DateOnly GetPeriodStart(DateOnly date) =>
@@ -111,7 +111,7 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
     public string GetPeriodName(DateOnly periodStart) =>
         Kind switch
         {
-            PeriodKind.Day => periodStart.ToString(DayFormat, CultureInfo.InvariantCulture),
+            PeriodKind.Day => periodStart.ToString(IsoDateFormat, CultureInfo.InvariantCulture),
             PeriodKind.Month => periodStart.ToString("yyyy-MM", CultureInfo.InvariantCulture),
             PeriodKind.Year => periodStart.ToString("yyyy", CultureInfo.InvariantCulture),
             _ => SinglePeriodName,

@@ -14,7 +14,7 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
 {
     private readonly ByteWriter _scratch = new();
     private readonly SortedList<DateOnly, Period> _periods = [];
-    private readonly List<NumberFormatRow> _formats = [];
+    private readonly List<NumberFormatRow> _formatRows = [];
     private readonly List<NumberFormat> _parsedFormats = []; // The formats, read.
 
     public RegisterRow Row { get; } = row;
@@ -28,7 +28,7 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
         ?? _periods.Values.LastOrDefault();
 
     /// <summary>The formats, each from its period on.</summary>
-    public IReadOnlyList<NumberFormatRow> Formats => _formats;
+    public IReadOnlyList<NumberFormatRow> FormatRows => _formatRows;
 
     /// <summary>How many numbers it holds.</summary>
     public int RetainedNumberCount => _periods.Values.Sum(static period => period.IssuedNumbers.Count);
@@ -36,7 +36,7 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
     /// <summary>
     /// How many numbers were ever archived, modulo 2^64. A paged read compares it to detect an archive between pages.
     /// </summary>
-    public long ArchivedCount =>
+    public long ArchivedNumberCount =>
         _periods.Values.Aggregate(0L, static (sum, period) =>
             unchecked(sum + (period.Row.FirstRetainedId - period.Row.StartId))
         );
@@ -45,8 +45,8 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
 
     public NumberFormat GetFormat(DateOnly periodStart)
     {
-        var index = _formats.Count - 1;
-        while (index > 0 && _formats[index].EffectiveFromPeriod > periodStart)
+        var index = _formatRows.Count - 1;
+        while (index > 0 && _formatRows[index].EffectiveFromPeriod > periodStart)
         {
             index--;
         }
@@ -56,7 +56,7 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
 
     public NumberTemplate GetNumberTemplate(DateOnly date)
     {
-        var periodStart = Row.Rule.GetPeriodStart(date);
+        var periodStart = Row.PeriodRule.GetPeriodStart(date);
         return FindPeriod(periodStart) is { } period
             ? period.GetNumberTemplate(date, GetFormat(periodStart))
             : GetFormat(periodStart).GetTemplate(date);
@@ -75,7 +75,7 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
                 ClosedAtMs: 0
             )
             {
-                OwnerId = context.OwnerId,
+                OwnerUserId = context.OwnerUserId,
             }
         );
 
@@ -84,7 +84,7 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
         var added = new Period(period);
         _periods.Add(period.PeriodStart, added);
         contentHash.Add(period);
-        quotas.Charge(QuotaResource.Registers, period.OwnerId, MemoryFootprint.ForPeriod(Row.RegisterName.Length));
+        quotas.Charge(QuotaResource.Registers, period.OwnerUserId, MemoryFootprint.ForPeriod(Row.RegisterName.Length));
         return added;
     }
 
@@ -99,7 +99,7 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
             period.Row.LastId >= period.Row.StartId + period.VoidedNumbers.Count
         )
             is { } last
-            ? Row.Rule.GetNextPeriodStart(last.Row.PeriodStart)
+            ? Row.PeriodRule.GetNextPeriodStart(last.Row.PeriodStart)
             : default;
 
     /// <summary>
@@ -107,25 +107,25 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
     /// </summary>
     public void SetFormat(NumberFormatRow next)
     {
-        while (_formats.Count > 0 && _formats[^1].EffectiveFromPeriod >= next.EffectiveFromPeriod)
+        while (_formatRows.Count > 0 && _formatRows[^1].EffectiveFromPeriod >= next.EffectiveFromPeriod)
         {
-            contentHash.Remove(_formats[^1]);
-            quotas.Refund(QuotaResource.Registers, _formats[^1].OwnerId, GetMemoryFootprint(_formats[^1]));
-            _formats.RemoveAt(_formats.Count - 1);
+            contentHash.Remove(_formatRows[^1]);
+            quotas.Refund(QuotaResource.Registers, _formatRows[^1].OwnerUserId, GetMemoryFootprint(_formatRows[^1]));
+            _formatRows.RemoveAt(_formatRows.Count - 1);
             _parsedFormats.RemoveAt(_parsedFormats.Count - 1);
         }
 
-        _formats.Add(next);
-        _parsedFormats.Add(NumberFormat.Parse(next.Format, Row.Rule));
+        _formatRows.Add(next);
+        _parsedFormats.Add(NumberFormat.Parse(next.FormatPattern, Row.PeriodRule));
         contentHash.Add(next);
-        quotas.Charge(QuotaResource.Registers, next.OwnerId, GetMemoryFootprint(next));
+        quotas.Charge(QuotaResource.Registers, next.OwnerUserId, GetMemoryFootprint(next));
     }
 
     /// <summary>Whether numbers of another format could look like some that were given.</summary>
     public bool CanFormatCollideWithIssuedNumbers(string format)
     {
-        var (next, unusedFrom) = (NumberFormat.Parse(format, Row.Rule), NextUnusedPeriodStart);
-        return _formats
+        var (next, unusedFrom) = (NumberFormat.Parse(format, Row.PeriodRule), NextUnusedPeriodStart);
+        return _formatRows
             .Zip(_parsedFormats)
             .Any(pair => pair.First.EffectiveFromPeriod < unusedFrom && next.CanCollideWith(pair.Second));
     }
@@ -140,7 +140,7 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
         ReadOnlySpan<byte> key
     )
     {
-        IssuedNumberRow.Write(_scratch, context.Position, date, timeMs, context.OwnerId, key);
+        IssuedNumberRow.Write(_scratch, context.Position, date, timeMs, context.OwnerUserId, key);
         for (var remaining = count; remaining > 0; remaining--)
         {
             AddNumber(period, _scratch.WrittenSpan);
@@ -151,7 +151,7 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
             period.Row with
             {
                 LastId = period.Row.LastId + count,
-                LastIssuedDate = date > period.Row.LastIssuedDate ? date : period.Row.LastIssuedDate,
+                LastDocumentDate = date > period.Row.LastDocumentDate ? date : period.Row.LastDocumentDate,
             }
         );
     }
@@ -173,36 +173,36 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
         var number = IssuedNumberRow.Read(record);
         quotas.Charge(
             QuotaResource.Registers,
-            number.OwnerId,
+            number.OwnerUserId,
             MemoryFootprint.ForIssuedNumbers(1, number.IdempotencyKey.Length)
         );
     }
 
     public void AddVoidedNumber(Period period, VoidedNumberRow voidRow)
     {
-        period.VoidedNumbers.Insert(~period.FindVoidedIndex(voidRow.Id), voidRow);
+        period.VoidedNumbers.Insert(~period.FindVoidedNumberIndex(voidRow.Id), voidRow);
         contentHash.Add(voidRow);
-        quotas.Charge(QuotaResource.Registers, voidRow.OwnerId, GetMemoryFootprint(voidRow));
+        quotas.Charge(QuotaResource.Registers, voidRow.OwnerUserId, GetMemoryFootprint(voidRow));
     }
 
     /// <summary>
     /// A void number is nobody's predecessor: a date that was mistyped holds up none that comes later.
     /// </summary>
-    public void RecomputeLastIssuedDate(Period period)
+    public void RecomputeLastDocumentDate(Period period)
     {
         var last = period.Row.LastId;
-        while (last >= period.Row.FirstRetainedId && period.FindVoidedIndex(last) >= 0)
+        while (last >= period.Row.FirstRetainedId && period.FindVoidedNumberIndex(last) >= 0)
         {
             last--;
         }
 
         if (period.TryFindNumber(last, out var number))
         {
-            contentHash.Replace(ref period.Row, period.Row with { LastIssuedDate = number.Date });
+            contentHash.Replace(ref period.Row, period.Row with { LastDocumentDate = number.DocumentDate });
         }
         else if (last < period.Row.StartId)
         {
-            contentHash.Replace(ref period.Row, period.Row with { LastIssuedDate = default });
+            contentHash.Replace(ref period.Row, period.Row with { LastDocumentDate = default });
         }
     }
 
@@ -226,7 +226,7 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
             contentHash.Remove(ContentHash.Compute(record, period.HashSeed));
             quotas.Refund(
                 QuotaResource.Registers,
-                number.OwnerId,
+                number.OwnerUserId,
                 MemoryFootprint.ForIssuedNumbers(1, number.IdempotencyKey.Length)
             );
             period.IssuedNumbers.RemoveFirst();
@@ -243,7 +243,7 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
         foreach (var voidRow in voids)
         {
             contentHash.Remove(voidRow);
-            quotas.Refund(QuotaResource.Registers, voidRow.OwnerId, GetMemoryFootprint(voidRow));
+            quotas.Refund(QuotaResource.Registers, voidRow.OwnerUserId, GetMemoryFootprint(voidRow));
         }
 
         period.VoidedNumbers.RemoveRange(0, voids.Count);
@@ -259,15 +259,15 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
             contentHash.Remove(period.Row);
             quotas.Refund(
                 QuotaResource.Registers,
-                period.Row.OwnerId,
+                period.Row.OwnerUserId,
                 MemoryFootprint.ForPeriod(Row.RegisterName.Length)
             );
         }
 
-        foreach (var format in _formats)
+        foreach (var format in _formatRows)
         {
             contentHash.Remove(format);
-            quotas.Refund(QuotaResource.Registers, format.OwnerId, GetMemoryFootprint(format));
+            quotas.Refund(QuotaResource.Registers, format.OwnerUserId, GetMemoryFootprint(format));
         }
 
         contentHash.Remove(Row);
@@ -275,7 +275,7 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
     }
 
     private static QuotaUsage GetMemoryFootprint(NumberFormatRow format) =>
-        MemoryFootprint.ForNumberFormat(format.RegisterName.Length, format.Format.Length);
+        MemoryFootprint.ForNumberFormat(format.RegisterName.Length, format.FormatPattern.Length);
 
     private static QuotaUsage GetMemoryFootprint(VoidedNumberRow voidRow) =>
         MemoryFootprint.ForVoidedNumber(voidRow.RegisterName.Length, voidRow.Reason.Length);
@@ -285,7 +285,10 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
     {
         foreach (var format in _parsedFormats)
         {
-            if (format.TryParseNumber(text, out date, out id) && GetFormat(Row.Rule.GetPeriodStart(date)) == format)
+            if (
+                format.TryParseNumber(text, out date, out id)
+                && GetFormat(Row.PeriodRule.GetPeriodStart(date)) == format
+            )
             {
                 return true;
             }
@@ -303,8 +306,10 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
         period = null;
         if (
             TryParseNumber(number, out var date, out id)
-            && FindPeriod(Row.Rule.GetPeriodStart(date)) is { } parsedPeriod
-            && (!parsedPeriod.TryFindNumber(id, out var row) || GetNumberTemplate(row.Date).Format(id) == number)
+            && FindPeriod(Row.PeriodRule.GetPeriodStart(date)) is { } parsedPeriod
+            && (
+                !parsedPeriod.TryFindNumber(id, out var row) || GetNumberTemplate(row.DocumentDate).Format(id) == number
+            )
         )
         {
             period = parsedPeriod;

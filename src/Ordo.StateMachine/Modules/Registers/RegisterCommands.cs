@@ -7,7 +7,7 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>A command on the register of a sequence.</summary>
-public abstract record RegisterCommand(string Name) : Command
+public abstract record RegisterCommand(string RegisterName) : Command
 {
     /// <summary>The most numbers that one command may take: each has a line of its own.</summary>
     public const int MaxNumbersPerCommand = 1000;
@@ -35,7 +35,7 @@ public abstract record RegisterCommand(string Name) : Command
         return command ?? new SetFormatCommand(name, "");
     }
 
-    internal override void WriteFields(ByteWriter writer) => writer.WriteString(Name);
+    internal override void WriteFields(ByteWriter writer) => writer.WriteString(RegisterName);
 
     private protected static string? ValidateVoidReason(string? reason) =>
         reason is { Length: > 0 and <= MaxVoidReasonLength }
@@ -46,29 +46,29 @@ public abstract record RegisterCommand(string Name) : Command
 }
 
 /// <summary>Creates a sequence with a register; the same again changes nothing.</summary>
-/// <param name="Start">The first number of each period.</param>
+/// <param name="StartId">The first number of each period.</param>
 /// <param name="PeriodStartIds">Periods by name that begin with another number, as counters do that come from elsewhere in the
 /// middle of a year.</param>
 public sealed record CreateRegisterCommand(
-    string Name,
-    string Format,
-    PeriodRule Rule,
+    string RegisterName,
+    string FormatPattern,
+    PeriodRule PeriodRule,
     bool IsChronological = false,
-    long Start = 1,
-    long? KeyRetentionMs = null,
+    long StartId = 1,
+    long? IdempotencyKeyRetentionMs = null,
     IReadOnlyDictionary<string, long>? PeriodStartIds = null
-) : RegisterCommand(Name)
+) : RegisterCommand(RegisterName)
 {
     private const int MaxPeriodStartIds = 1000;
 
     internal override CommandKind Kind => CommandKind.CreateRegister;
 
     public override string? Validate() =>
-        SequenceName.Validate(Name)
-        ?? Rule.Validate()
-        ?? NumberFormat.Validate(Format, Rule)
-        ?? SequenceRules.ValidateStart(Start)
-        ?? (KeyRetentionMs is { } retention ? IdempotencyKeyRules.ValidateRetention(retention) : null)
+        SequenceName.Validate(RegisterName)
+        ?? PeriodRule.Validate()
+        ?? NumberFormat.Validate(FormatPattern, PeriodRule)
+        ?? SequenceRules.ValidateStart(StartId)
+        ?? (IdempotencyKeyRetentionMs is { } retention ? IdempotencyKeyRules.ValidateRetention(retention) : null)
         ?? (
             PeriodStartIds is null ? null
             : PeriodStartIds.Count > MaxPeriodStartIds
@@ -79,12 +79,12 @@ public sealed record CreateRegisterCommand(
     internal override void WriteFields(ByteWriter writer)
     {
         base.WriteFields(writer);
-        writer.WriteString(Format);
-        writer.WriteByte((byte)Rule.Kind);
-        writer.WriteVarUInt64((ulong)Rule.YearStartMonthDay);
+        writer.WriteString(FormatPattern);
+        writer.WriteByte((byte)PeriodRule.Kind);
+        writer.WriteVarUInt64((ulong)PeriodRule.YearStartMonthDay);
         writer.WriteBool(IsChronological);
-        writer.WriteVarUInt64((ulong)Start);
-        writer.WriteVarUInt64((ulong)(KeyRetentionMs ?? 0));
+        writer.WriteVarUInt64((ulong)StartId);
+        writer.WriteVarUInt64((ulong)(IdempotencyKeyRetentionMs ?? 0));
         writer.WriteVarUInt64((ulong)(PeriodStartIds?.Count ?? 0));
         foreach (
             var (period, start) in (PeriodStartIds ?? new Dictionary<string, long>()).OrderBy(
@@ -125,37 +125,41 @@ public sealed record CreateRegisterCommand(
     }
 
     private string? ValidatePeriodStartId(KeyValuePair<string, long> start) =>
-        Rule.TryParsePeriodName(start.Key, out _)
+        PeriodRule.TryParsePeriodName(start.Key, out _)
             ? SequenceRules.ValidateStart(start.Value)
-            : $"'{start.Key}' is no period of these numbers; such as {Rule.GetPeriodName(Rule.GetPeriodStart(new DateOnly(2026, 12, 31)))}.";
+            : $"'{start.Key}' is no period of these numbers; such as {PeriodRule.GetPeriodName(PeriodRule.GetPeriodStart(new DateOnly(2026, 12, 31)))}.";
 }
 
 /// <summary>Has numbers printed in another way, from the first period on in which none was given.</summary>
-public sealed record SetFormatCommand(string Name, string Format) : RegisterCommand(Name)
+public sealed record SetFormatCommand(string RegisterName, string FormatPattern) : RegisterCommand(RegisterName)
 {
     internal override CommandKind Kind => CommandKind.SetFormat;
 
     // Whether it tells the periods apart depends on the register.
     public override string? Validate() =>
-        SequenceName.Validate(Name) ?? NumberFormat.Validate(Format, new PeriodRule(PeriodKind.None));
+        SequenceName.Validate(RegisterName) ?? NumberFormat.Validate(FormatPattern, new PeriodRule(PeriodKind.None));
 
     internal override void WriteFields(ByteWriter writer)
     {
         base.WriteFields(writer);
-        writer.WriteString(Format);
+        writer.WriteString(FormatPattern);
     }
 }
 
 /// <summary>Gives the next numbers to documents of one date, all or none. With a key the same request is executed once
 /// (PROMISES 14).</summary>
-public sealed record IssueNumbersCommand(string Name, DateOnly Date, int Count = 1, string? IdempotencyKey = null)
-    : RegisterCommand(Name)
+public sealed record IssueNumbersCommand(
+    string RegisterName,
+    DateOnly DocumentDate,
+    int Count = 1,
+    string? IdempotencyKey = null
+) : RegisterCommand(RegisterName)
 {
     internal override CommandKind Kind => CommandKind.IssueNumbers;
 
     public override string? Validate() =>
-        SequenceName.Validate(Name)
-        ?? PeriodRule.ValidateDate(Date)
+        SequenceName.Validate(RegisterName)
+        ?? PeriodRule.ValidateDate(DocumentDate)
         ?? (
             Count is >= 1 and <= MaxNumbersPerCommand
                 ? null
@@ -166,7 +170,7 @@ public sealed record IssueNumbersCommand(string Name, DateOnly Date, int Count =
     internal override void WriteFields(ByteWriter writer)
     {
         base.WriteFields(writer);
-        writer.WriteVarUInt64((ulong)Date.DayNumber);
+        writer.WriteVarUInt64((ulong)DocumentDate.DayNumber);
         writer.WriteVarUInt64((ulong)Count);
         writer.WriteString(IdempotencyKey ?? "");
     }
@@ -174,14 +178,15 @@ public sealed record IssueNumbersCommand(string Name, DateOnly Date, int Count =
 
 /// <summary>Marks a number that never became a document.</summary>
 /// <param name="Number">As it is printed, or its id where only one period has given it.</param>
-public sealed record VoidNumberCommand(string Name, string Number, string Reason) : RegisterCommand(Name)
+public sealed record VoidNumberCommand(string RegisterName, string Number, string Reason)
+    : RegisterCommand(RegisterName)
 {
     internal override CommandKind Kind => CommandKind.VoidNumber;
 
     public override string? Validate() =>
-        SequenceName.Validate(Name)
+        SequenceName.Validate(RegisterName)
         ?? (
-            Number is { Length: > 0 and <= 2 * NumberFormat.MaxLength }
+            Number is { Length: > 0 and <= 2 * NumberFormat.MaxPatternLength }
                 ? null
                 : "Say which number it is, such as INV-2026-00017."
         )
@@ -196,18 +201,23 @@ public sealed record VoidNumberCommand(string Name, string Number, string Reason
 }
 
 /// <summary>Ends a period: no number is given in it any more. Or opens it again.</summary>
-public sealed record ClosePeriodCommand(string Name, string Period, bool IsClosed = true) : RegisterCommand(Name)
+public sealed record ClosePeriodCommand(string RegisterName, string PeriodName, bool IsClosed = true)
+    : RegisterCommand(RegisterName)
 {
     internal override CommandKind Kind => CommandKind.ClosePeriod;
 
     public override string? Validate() =>
-        SequenceName.Validate(Name)
-        ?? (Period is { Length: > 0 and <= NumberFormat.MaxLength } ? null : "Say which period, such as 2026.");
+        SequenceName.Validate(RegisterName)
+        ?? (
+            PeriodName is { Length: > 0 and <= NumberFormat.MaxPatternLength }
+                ? null
+                : "Say which period, such as 2026."
+        );
 
     internal override void WriteFields(ByteWriter writer)
     {
         base.WriteFields(writer);
-        writer.WriteString(Period);
+        writer.WriteString(PeriodName);
         writer.WriteBool(IsClosed);
     }
 }
@@ -215,29 +225,30 @@ public sealed record ClosePeriodCommand(string Name, string Period, bool IsClose
 /// <summary>
 /// Removes numbers that were archived: those given up to the position at which the register was read.
 /// </summary>
-/// <param name="Period">Of one period only; empty for all.</param>
-public sealed record ArchiveNumbersCommand(string Name, string Period, ulong Position) : RegisterCommand(Name)
+/// <param name="PeriodName">Of one period only; empty for all.</param>
+public sealed record ArchiveNumbersCommand(string RegisterName, string PeriodName, ulong MaxLogPosition)
+    : RegisterCommand(RegisterName)
 {
     internal override CommandKind Kind => CommandKind.ArchiveNumbers;
 
     public override string? Validate() =>
-        SequenceName.Validate(Name)
-        ?? (Period is { Length: <= NumberFormat.MaxLength } ? null : "Say which period, such as 2026.");
+        SequenceName.Validate(RegisterName)
+        ?? (PeriodName is { Length: <= NumberFormat.MaxPatternLength } ? null : "Say which period, such as 2026.");
 
     internal override void WriteFields(ByteWriter writer)
     {
         base.WriteFields(writer);
-        writer.WriteString(Period);
-        writer.WriteVarUInt64(Position);
+        writer.WriteString(PeriodName);
+        writer.WriteVarUInt64(MaxLogPosition);
     }
 }
 
 /// <summary>The fields of an <see cref="IssueNumbersCommand"/>, read in place.</summary>
 internal ref struct IssueNumbersCommandFields
 {
-    public ReadOnlySpan<byte> Name { get; private set; }
+    public ReadOnlySpan<byte> RegisterName { get; private set; }
 
-    public DateOnly Date { get; private set; }
+    public DateOnly DocumentDate { get; private set; }
 
     public int Count { get; private set; }
 
@@ -247,14 +258,14 @@ internal ref struct IssueNumbersCommandFields
     {
         var request = new IssueNumbersCommandFields
         {
-            Name = reader.ReadLengthPrefixedBytes(),
-            Date = NumberFormatRow.ReadDate(ref reader),
+            RegisterName = reader.ReadLengthPrefixedBytes(),
+            DocumentDate = NumberFormatRow.ReadDate(ref reader),
             Count = reader.ReadBoundedInt32(RegisterCommand.MaxNumbersPerCommand),
             IdempotencyKey = reader.ReadLengthPrefixedBytes(),
         };
         if (
-            !SequenceName.IsValid(request.Name)
-            || PeriodRule.ValidateDate(request.Date) is not null
+            !SequenceName.IsValid(request.RegisterName)
+            || PeriodRule.ValidateDate(request.DocumentDate) is not null
             || request.Count == 0
             || !(request.IdempotencyKey.IsEmpty || IdempotencyKeyRules.IsValid(request.IdempotencyKey))
         )
@@ -267,8 +278,8 @@ internal ref struct IssueNumbersCommandFields
 
     public readonly IssueNumbersCommand ToCommand() =>
         new(
-            Encoding.ASCII.GetString(Name),
-            Date,
+            Encoding.ASCII.GetString(RegisterName),
+            DocumentDate,
             Count,
             IdempotencyKey.IsEmpty ? null : Encoding.ASCII.GetString(IdempotencyKey)
         );

@@ -6,14 +6,15 @@ namespace Ordo.StateMachine;
 
 /// <summary>What holds for a register as long as it lives.</summary>
 /// <param name="IsChronological">Whether no number is dated before the one that came before it in its period.</param>
-internal readonly record struct RegisterRow(string RegisterName, PeriodRule Rule, bool IsChronological) : IStateRecord
+internal readonly record struct RegisterRow(string RegisterName, PeriodRule PeriodRule, bool IsChronological)
+    : IStateRecord
 {
     public void WriteTo(ByteWriter writer)
     {
         writer.WriteByte((byte)RecordKind.Register);
         writer.WriteString(RegisterName);
-        writer.WriteByte((byte)Rule.Kind);
-        writer.WriteVarUInt64((ulong)Rule.YearStartMonthDay);
+        writer.WriteByte((byte)PeriodRule.Kind);
+        writer.WriteVarUInt64((ulong)PeriodRule.YearStartMonthDay);
         writer.WriteBool(IsChronological);
     }
 
@@ -24,7 +25,7 @@ internal readonly record struct RegisterRow(string RegisterName, PeriodRule Rule
             new PeriodRule((PeriodKind)reader.ReadByte(), reader.ReadBoundedInt32(int.MaxValue)),
             reader.ReadBool()
         );
-        if (row.Rule.Validate() is not null)
+        if (row.PeriodRule.Validate() is not null)
         {
             reader.MarkFailed();
         }
@@ -37,8 +38,8 @@ internal readonly record struct RegisterRow(string RegisterName, PeriodRule Rule
 internal readonly record struct NumberFormatRow(
     string RegisterName,
     DateOnly EffectiveFromPeriod,
-    string Format,
-    ulong OwnerId
+    string FormatPattern,
+    ulong OwnerUserId
 ) : IStateRecord
 {
     public void WriteTo(ByteWriter writer)
@@ -46,8 +47,8 @@ internal readonly record struct NumberFormatRow(
         writer.WriteByte((byte)RecordKind.NumberFormat);
         writer.WriteString(RegisterName);
         writer.WriteVarUInt64((ulong)EffectiveFromPeriod.DayNumber);
-        writer.WriteString(Format);
-        writer.WriteVarUInt64(OwnerId);
+        writer.WriteString(FormatPattern);
+        writer.WriteVarUInt64(OwnerUserId);
     }
 
     public static NumberFormatRow Read(ref ByteReader reader) =>
@@ -61,7 +62,7 @@ internal readonly record struct NumberFormatRow(
 /// <param name="PeriodStart">Its first day.</param>
 /// <param name="FirstRetainedId">Numbers below this one are archived.</param>
 /// <param name="LastId">The number given last; one below the start when none was.</param>
-/// <param name="LastIssuedDate">What that one's document is dated.</param>
+/// <param name="LastDocumentDate">What that one's document is dated.</param>
 /// <param name="ClosedAtMs">The clock of the member that closed it, in unix milliseconds; 0 while it is open.</param>
 internal readonly record struct PeriodRow(
     string RegisterName,
@@ -69,12 +70,12 @@ internal readonly record struct PeriodRow(
     long StartId,
     long FirstRetainedId,
     long LastId,
-    DateOnly LastIssuedDate,
+    DateOnly LastDocumentDate,
     long ClosedAtMs
 ) : IStateRecord
 {
     /// <summary>The user whose quota the period counts against, or 0.</summary>
-    public ulong OwnerId { get; init; }
+    public ulong OwnerUserId { get; init; }
 
     public void WriteTo(ByteWriter writer)
     {
@@ -85,9 +86,9 @@ internal readonly record struct PeriodRow(
         writer.WriteUInt64((ulong)StartId);
         writer.WriteUInt64((ulong)FirstRetainedId);
         writer.WriteUInt64((ulong)LastId);
-        writer.WriteUInt32((uint)LastIssuedDate.DayNumber);
+        writer.WriteUInt32((uint)LastDocumentDate.DayNumber);
         writer.WriteUInt64((ulong)ClosedAtMs);
-        writer.WriteVarUInt64(OwnerId);
+        writer.WriteVarUInt64(OwnerUserId);
     }
 
     public static PeriodRow Read(ref ByteReader reader)
@@ -109,7 +110,7 @@ internal readonly record struct PeriodRow(
             (long)reader.ReadUInt64()
         )
         {
-            OwnerId = reader.ReadVarUInt64(),
+            OwnerUserId = reader.ReadVarUInt64(),
         };
         if (
             start < 0
@@ -147,9 +148,9 @@ internal readonly record struct VoidedNumberRow(
     DateOnly PeriodStart,
     long Id,
     ulong LogPosition,
-    long TimeMs,
+    long VoidedAtMs,
     string Reason,
-    ulong OwnerId
+    ulong OwnerUserId
 ) : IStateRecord
 {
     public void WriteTo(ByteWriter writer)
@@ -159,9 +160,9 @@ internal readonly record struct VoidedNumberRow(
         writer.WriteVarUInt64((ulong)PeriodStart.DayNumber);
         writer.WriteVarUInt64((ulong)Id);
         writer.WriteVarUInt64(LogPosition);
-        writer.WriteVarUInt64((ulong)TimeMs);
+        writer.WriteVarUInt64((ulong)VoidedAtMs);
         writer.WriteString(Reason);
-        writer.WriteVarUInt64(OwnerId);
+        writer.WriteVarUInt64(OwnerUserId);
     }
 
     public static VoidedNumberRow Read(ref ByteReader reader) =>
@@ -183,20 +184,20 @@ internal readonly ref struct IssuedNumberRow
     public ulong LogPosition { get; private init; }
 
     /// <summary>What its document is dated.</summary>
-    public DateOnly Date { get; private init; }
+    public DateOnly DocumentDate { get; private init; }
 
     /// <summary>
     /// The clock of the member that took the request, in unix milliseconds: for people. 0 when it is forgotten.
     /// </summary>
-    public long TimeMs { get; private init; }
+    public long IssuedAtMs { get; private init; }
 
     /// <summary>
     /// Whether it was given between a backup and its restore: the date only says how it is printed then.
     /// </summary>
-    public bool IsLostInRestore => TimeMs == 0;
+    public bool IsLostInRestore => IssuedAtMs == 0;
 
     /// <summary>The user whose quota the number counts against, or 0.</summary>
-    public ulong OwnerId { get; private init; }
+    public ulong OwnerUserId { get; private init; }
 
     /// <summary>Empty when there was none.</summary>
     public ReadOnlySpan<byte> IdempotencyKey { get; private init; }
@@ -231,13 +232,13 @@ internal readonly ref struct IssuedNumberRow
         row = new IssuedNumberRow
         {
             LogPosition = reader.ReadVarUInt64(),
-            Date = NumberFormatRow.ReadDate(ref reader),
-            TimeMs = (long)reader.ReadVarUInt64(),
-            OwnerId = reader.ReadVarUInt64(),
+            DocumentDate = NumberFormatRow.ReadDate(ref reader),
+            IssuedAtMs = (long)reader.ReadVarUInt64(),
+            OwnerUserId = reader.ReadVarUInt64(),
             IdempotencyKey = reader.ReadBytes(reader.Remaining),
         };
         return !reader.HasFailed
-            && row.TimeMs is >= 0 and <= CommandCodec.MaxTimeMs
+            && row.IssuedAtMs is >= 0 and <= CommandCodec.MaxTimeMs
             && (row.IdempotencyKey.IsEmpty || IdempotencyKeyRules.IsValid(row.IdempotencyKey));
     }
 }

@@ -12,15 +12,15 @@ public sealed partial class RegisterTable
     public RegisterDescription? DescribeRegister(string name) =>
         _sequences.Find(name)?.Register is { } register
             ? new RegisterDescription(
-                register.Row.Rule,
+                register.Row.PeriodRule,
                 register.Row.IsChronological,
                 [
-                    .. register.Formats.Select(format =>
+                    .. register.FormatRows.Select(format =>
                         (
                             format.EffectiveFromPeriod == default
                                 ? ""
-                                : register.Row.Rule.GetPeriodName(format.EffectiveFromPeriod),
-                            format.Format
+                                : register.Row.PeriodRule.GetPeriodName(format.EffectiveFromPeriod),
+                            format.FormatPattern
                         )
                     ),
                 ],
@@ -47,12 +47,12 @@ public sealed partial class RegisterTable
             return (_sequences.Find(name) is null ? CommandStatus.NotFound : CommandStatus.RegisterNotFound, null);
         }
 
-        if (query.Period.Length > 0 && !register.Row.Rule.TryParsePeriodName(query.Period, out _))
+        if (query.PeriodName.Length > 0 && !register.Row.PeriodRule.TryParsePeriodName(query.PeriodName, out _))
         {
             return (CommandStatus.PeriodNotFound, null);
         }
 
-        var archivedCount = register.ArchivedCount;
+        var archivedCount = register.ArchivedNumberCount;
         if (query.Number.Length > 0)
         {
             var status = register.FindNumber(query.Number, out var numberPeriod, out var numberId);
@@ -67,7 +67,7 @@ public sealed partial class RegisterTable
                 : (status, null);
         }
 
-        if (cursor.AsOfLogPosition > 0 && cursor.ArchivedCount != archivedCount)
+        if (cursor.AsOfLogPosition > 0 && cursor.ArchivedNumberCount != archivedCount)
         {
             return (CommandStatus.RegisterChanged, null); // Some of what was to come has gone.
         }
@@ -76,14 +76,17 @@ public sealed partial class RegisterTable
         var asOf = cursor.AsOfLogPosition == 0 ? position : cursor.AsOfLogPosition;
         foreach (
             var period in register.Periods.Where(period =>
-                period.Row.PeriodStart >= cursor.Period
-                && (query.Period.Length == 0 || register.Row.Rule.GetPeriodName(period.Row.PeriodStart) == query.Period)
+                period.Row.PeriodStart >= cursor.PeriodStart
+                && (
+                    query.PeriodName.Length == 0
+                    || register.Row.PeriodRule.GetPeriodName(period.Row.PeriodStart) == query.PeriodName
+                )
             )
         )
         {
             var id = Math.Max(
                 Math.Max(period.Row.FirstRetainedId, query.FromId),
-                period.Row.PeriodStart == cursor.Period ? cursor.Id : 0
+                period.Row.PeriodStart == cursor.PeriodStart ? cursor.Id : 0
             );
             for (
                 ;
@@ -101,7 +104,7 @@ public sealed partial class RegisterTable
                     );
                 }
 
-                if (query.MatchesDate(number.IsLostInRestore ? default : number.Date))
+                if (query.MatchesDate(number.IsLostInRestore ? default : number.DocumentDate))
                 {
                     numbers.Add(DescribeNumber(register, period, id, number, asOf));
                 }
@@ -118,16 +121,16 @@ public sealed partial class RegisterTable
     {
         var row = period.Row;
         return new PeriodDescription(
-            register.Row.Rule.GetPeriodName(row.PeriodStart),
+            register.Row.PeriodRule.GetPeriodName(row.PeriodStart),
             row.StartId,
             row.LastId,
             row.LastId < row.StartId
                 ? null
                 : (
                     period.TryFindNumber(row.LastId, out var last)
-                        ? register.GetNumberTemplate(last.Date)
+                        ? register.GetNumberTemplate(last.DocumentDate)
                         : register.GetNumberTemplate(
-                            row.LastIssuedDate == default ? row.PeriodStart : row.LastIssuedDate
+                            row.LastDocumentDate == default ? row.PeriodStart : row.LastDocumentDate
                         )
                 ).Format(row.LastId),
             row.FirstRetainedId,
@@ -145,17 +148,17 @@ public sealed partial class RegisterTable
     )
     {
         var voidRow =
-            period.FindVoidedIndex(id) is >= 0 and var index && period.VoidedNumbers[index].LogPosition <= asOf
+            period.FindVoidedNumberIndex(id) is >= 0 and var index && period.VoidedNumbers[index].LogPosition <= asOf
                 ? period.VoidedNumbers[index]
                 : default;
         return new IssuedNumberDescription(
-            register.Row.Rule.GetPeriodName(period.Row.PeriodStart),
+            register.Row.PeriodRule.GetPeriodName(period.Row.PeriodStart),
             id,
-            register.GetNumberTemplate(number.Date).Format(id),
-            number.IsLostInRestore ? null : number.Date,
-            number.TimeMs,
+            register.GetNumberTemplate(number.DocumentDate).Format(id),
+            number.IsLostInRestore ? null : number.DocumentDate,
+            number.IssuedAtMs,
             Encoding.ASCII.GetString(number.IdempotencyKey),
-            voidRow.TimeMs,
+            voidRow.VoidedAtMs,
             voidRow.Reason
         );
     }
@@ -166,7 +169,7 @@ public sealed partial class RegisterTable
 /// from the beginning.</param>
 /// <param name="Periods">The earliest first.</param>
 public sealed record RegisterDescription(
-    PeriodRule Rule,
+    PeriodRule PeriodRule,
     bool IsChronological,
     IReadOnlyList<(string From, string Format)> Formats,
     IReadOnlyList<PeriodDescription> Periods
@@ -188,19 +191,19 @@ public sealed record PeriodDescription(
 );
 
 /// <summary>One number, and what became of it.</summary>
-/// <param name="Date">What its document is dated; null where a restored cluster has forgotten it.</param>
-/// <param name="TimeMs">
+/// <param name="DocumentDate">What its document is dated; null where a restored cluster has forgotten it.</param>
+/// <param name="IssuedAtMs">
 /// When it was given, by the clock of a member, in unix milliseconds; 0 where that is forgotten.
 /// </param>
 /// <param name="IdempotencyKey">Empty when there was none.</param>
 /// <param name="VoidedAtMs">When it was voided; 0 when it was not.</param>
 /// <param name="VoidReason">Why; null when it was not voided.</param>
 public sealed record IssuedNumberDescription(
-    string Period,
+    string PeriodName,
     long Id,
     string FormattedNumber,
-    DateOnly? Date,
-    long TimeMs,
+    DateOnly? DocumentDate,
+    long IssuedAtMs,
     string IdempotencyKey,
     long VoidedAtMs,
     string? VoidReason
@@ -211,7 +214,7 @@ public sealed record IssuedNumberDescription(
 /// </summary>
 /// <param name="Number">Only this one, as it is printed or by its id alone; empty for all.</param>
 public sealed record RegisterQuery(
-    string Period = "",
+    string PeriodName = "",
     long FromId = 0,
     long ToId = long.MaxValue,
     DateOnly? FromDate = null,
@@ -226,11 +229,16 @@ public sealed record RegisterQuery(
 /// <summary>Some numbers of a register, and where the next ones begin.</summary>
 public sealed record RegisterPage(IReadOnlyList<IssuedNumberDescription> Numbers, RegisterCursor NextCursor)
 {
-    public bool IsLastPage => NextCursor.Period == DateOnly.MaxValue;
+    public bool IsLastPage => NextCursor.PeriodStart == DateOnly.MaxValue;
 }
 
 /// <summary>Where to go on in a register, read as it was at a position.</summary>
-/// <param name="ArchivedCount">
+/// <param name="ArchivedNumberCount">
 /// How many numbers had been archived then: a register from which some are removed cannot be read on.
 /// </param>
-public readonly record struct RegisterCursor(DateOnly Period, long Id, ulong AsOfLogPosition, long ArchivedCount);
+public readonly record struct RegisterCursor(
+    DateOnly PeriodStart,
+    long Id,
+    ulong AsOfLogPosition,
+    long ArchivedNumberCount
+);

@@ -27,16 +27,22 @@ public sealed partial class RegisterTable
         switch (kind)
         {
             case RecordKind.Register:
-                return RegisterRow.Read(ref fields) is var register && !fields.HasFailed && TryLoad(register);
+                return RegisterRow.Read(ref fields) is var register
+                    && !fields.HasFailed
+                    && TryLoadSnapshotRow(register);
             case RecordKind.NumberFormat:
-                return NumberFormatRow.Read(ref fields) is var format && !fields.HasFailed && TryLoad(format);
+                return NumberFormatRow.Read(ref fields) is var format
+                    && !fields.HasFailed
+                    && TryLoadSnapshotRow(format);
             case RecordKind.Period:
-                return PeriodRow.Read(ref fields) is var period && !fields.HasFailed && TryLoad(period);
+                return PeriodRow.Read(ref fields) is var period && !fields.HasFailed && TryLoadSnapshotRow(period);
             case RecordKind.IssuedNumber:
                 fields.ReadBytes(fields.Remaining);
                 return IssuedNumberRow.TryRead(record, out _) && TryLoadNumber(record);
             case RecordKind.VoidedNumber:
-                return VoidedNumberRow.Read(ref fields) is var voidRow && !fields.HasFailed && TryLoad(voidRow);
+                return VoidedNumberRow.Read(ref fields) is var voidRow
+                    && !fields.HasFailed
+                    && TryLoadSnapshotRow(voidRow);
             default:
                 return null;
         }
@@ -47,31 +53,31 @@ public sealed partial class RegisterTable
         result = default;
         if (
             command is not IssueNumbersCommand { IdempotencyKey: { } key } issue
-            || !_sequences.TryFindIdempotencyKey(issue.Name, key, timeMs, out var sequence, out var record)
+            || !_sequences.TryFindIdempotencyKey(issue.RegisterName, key, timeMs, out var sequence, out var record)
             || sequence.Register is not { } register
-            || record.ReadFields().Request.Count != issue.Count
+            || record.ReadFields().Request.IdCount != issue.Count
         )
         {
             return false;
         }
 
-        result = CreateReplayedResult(register, record, issue.Count) with { IsReplayedByKey = false };
+        result = CreateReplayedResult(register, record, issue.Count) with { IsReplayedByIdempotencyKey = false };
         return true;
     }
 
     private Register AddRegister(Sequence sequence, RegisterRow row)
     {
-        sequence.Register = new Register(_contentHash, _quotas, row, sequence.Row.Start, sequence.Row.OwnerId);
+        sequence.Register = new Register(_contentHash, _quotas, row, sequence.Row.Start, sequence.Row.OwnerUserId);
         _contentHash.Add(row);
         _quotas.Charge(
             QuotaResource.Registers,
-            sequence.Row.OwnerId,
+            sequence.Row.OwnerUserId,
             MemoryFootprint.ForRegister(row.RegisterName.Length)
         );
         return sequence.Register;
     }
 
-    private bool TryLoad(in RegisterRow row)
+    private bool TryLoadSnapshotRow(in RegisterRow row)
     {
         var isValid =
             _sequences.Find(row.RegisterName) is { Register: null } sequence
@@ -83,12 +89,14 @@ public sealed partial class RegisterTable
         return isValid;
     }
 
-    private bool TryLoad(in NumberFormatRow row)
+    private bool TryLoadSnapshotRow(in NumberFormatRow row)
     {
         var isValid =
             _sequences.Find(row.RegisterName)?.Register is { } register
-            && NumberFormat.Validate(row.Format, register.Row.Rule) is null
-            && (register.Formats.Count == 0 || register.Formats[^1].EffectiveFromPeriod < row.EffectiveFromPeriod);
+            && NumberFormat.Validate(row.FormatPattern, register.Row.PeriodRule) is null
+            && (
+                register.FormatRows.Count == 0 || register.FormatRows[^1].EffectiveFromPeriod < row.EffectiveFromPeriod
+            );
         if (isValid)
         {
             _sequences.Find(row.RegisterName)!.Register!.SetFormat(row);
@@ -97,12 +105,12 @@ public sealed partial class RegisterTable
         return isValid;
     }
 
-    private bool TryLoad(in PeriodRow row)
+    private bool TryLoadSnapshotRow(in PeriodRow row)
     {
         var register = _sequences.Find(row.RegisterName)?.Register;
         var isValid =
-            register is { Formats.Count: > 0 }
-            && register.Row.Rule.GetPeriodStart(row.PeriodStart) == row.PeriodStart
+            register is { FormatRows.Count: > 0 }
+            && register.Row.PeriodRule.GetPeriodStart(row.PeriodStart) == row.PeriodStart
             && register.FindPeriod(row.PeriodStart) is null;
         (_lastLoadedRegister, _lastLoadedPeriod) = isValid ? (register, register!.AddPeriod(row)) : default;
         return isValid;
@@ -123,13 +131,13 @@ public sealed partial class RegisterTable
         return isValid;
     }
 
-    private bool TryLoad(in VoidedNumberRow row)
+    private bool TryLoadSnapshotRow(in VoidedNumberRow row)
     {
         var register = _sequences.Find(row.RegisterName)?.Register;
         var isValid =
             register?.FindPeriod(row.PeriodStart) is { } period
             && period.TryFindNumber(row.Id, out _)
-            && period.FindVoidedIndex(row.Id) < 0;
+            && period.FindVoidedNumberIndex(row.Id) < 0;
         if (isValid)
         {
             register!.AddVoidedNumber(register.FindPeriod(row.PeriodStart)!, row);
@@ -150,7 +158,7 @@ public sealed partial class RegisterTable
         {
             registers.Sort(static (x, y) => string.CompareOrdinal(x.Row.RegisterName, y.Row.RegisterName));
             _registers = [.. registers.Select(static register => register.Row)];
-            _formats = [.. registers.SelectMany(static register => register.Formats)];
+            _formats = [.. registers.SelectMany(static register => register.FormatRows)];
             _periods =
             [
                 .. registers

@@ -45,7 +45,7 @@ public sealed partial class RegisterTable : IStateFeature
         if (command.Kind == CommandKind.ReleaseRegisterFence)
         {
             return CommandResult.FromStatus(
-                ReleaseFence(ReleaseFenceCommand.ReadWithLastUsedNumbers(ref fields), context)
+                ReleaseRestoreFence(ReleaseFenceCommand.ReadWithLastUsedNumbers(ref fields), context)
             );
         }
 
@@ -55,11 +55,12 @@ public sealed partial class RegisterTable : IStateFeature
             return CreateRegister(create, context);
         }
 
-        return _sequences.Find(request.Name) is not { } sequence ? CommandResult.FromStatus(CommandStatus.NotFound)
+        return _sequences.Find(request.RegisterName) is not { } sequence
+                ? CommandResult.FromStatus(CommandStatus.NotFound)
             : sequence.Register is not { } register ? CommandResult.FromStatus(CommandStatus.RegisterNotFound)
             : request switch
             {
-                SetFormatCommand set => SetFormat(register, set.Format, context),
+                SetFormatCommand set => SetFormat(register, set.FormatPattern, context),
                 VoidNumberCommand voidCommand => VoidNumber(sequence, register, voidCommand, context, wallClockMs),
                 ClosePeriodCommand close => ClosePeriod(register, close, context, wallClockMs),
                 _ => RemoveArchivedNumbers(register, (ArchiveNumbersCommand)request),
@@ -71,10 +72,10 @@ public sealed partial class RegisterTable : IStateFeature
     /// </summary>
     private CommandResult IssueNumbers(in IssueNumbersCommandFields request, long wallClockMs, CommandContext context)
     {
-        var sequence = _sequences.Find(request.Name);
+        var sequence = _sequences.Find(request.RegisterName);
         if (
             sequence?.Register is { } existingRegister
-            && TryFindIdempotencyKey(sequence, request.IdempotencyKey, context.TimeMs, out var keyRecord)
+            && TryFindIdempotencyKey(sequence, request.IdempotencyKey, context.ClusterTimeMs, out var keyRecord)
         )
         {
             return CreateReplayedResult(existingRegister, keyRecord, request.Count);
@@ -82,33 +83,36 @@ public sealed partial class RegisterTable : IStateFeature
 
         if (sequence?.Register is not { } register)
         {
-            return _sequences.CanIssueIds(request.Name, sequence, createIfMissing: false, out var rejection)
+            return _sequences.CanIssueIds(request.RegisterName, sequence, createIfMissing: false, out var rejection)
                 ? CommandResult.FromStatus(CommandStatus.RegisterNotFound)
                 : rejection;
         }
 
-        var periodStart = register.Row.Rule.GetPeriodStart(request.Date);
+        var periodStart = register.Row.PeriodRule.GetPeriodStart(request.DocumentDate);
         var period = register.FindPeriod(periodStart);
         var isClosed = period?.Row.ClosedAtMs > 0; // Reported first, because releasing a closed period would not help.
-        if (!isClosed && _sequences.Fences.Find(register.Row.RegisterName, periodStart) is { IsActive: true } fence)
+        if (
+            !isClosed
+            && _sequences.RestoreFences.Find(register.Row.RegisterName, periodStart) is { IsActive: true } fence
+        )
         {
             return CommandResult.FromStatus(CommandStatus.FencedAfterRestore) with
             {
-                LastValue = register.GetLastId(period),
-                KeyExpiresAtMs = fence.BackupTimeMs,
-                NumberTemplate = register.GetNumberTemplate(request.Date),
+                LastIdOrOffset = register.GetLastId(period),
+                IdempotencyKeyExpiresAtMs = fence.BackupTimeMs,
+                NumberTemplate = register.GetNumberTemplate(request.DocumentDate),
             };
         }
 
         if (CheckCanIssue(register.GetLastId(period), period, request) is var status and not CommandStatus.Ok)
         {
-            return CommandResult.FromStatus(status) with { KeyExpiresAtMs = period?.Row.ClosedAtMs ?? 0 };
+            return CommandResult.FromStatus(status) with { IdempotencyKeyExpiresAtMs = period?.Row.ClosedAtMs ?? 0 };
         }
 
         var usage = MemoryFootprint.ForIssuedNumbers(request.Count, request.IdempotencyKey.Length);
         if (period is null)
         {
-            usage = usage.Plus(MemoryFootprint.ForPeriod(request.Name.Length));
+            usage = usage.Plus(MemoryFootprint.ForPeriod(request.RegisterName.Length));
         }
 
         if (
@@ -121,9 +125,9 @@ public sealed partial class RegisterTable : IStateFeature
 
         period ??= register.OpenPeriod(periodStart, context);
         var date =
-            register.Row.IsChronological && period.Row.LastIssuedDate > request.Date
-                ? period.Row.LastIssuedDate
-                : request.Date;
+            register.Row.IsChronological && period.Row.LastDocumentDate > request.DocumentDate
+                ? period.Row.LastDocumentDate
+                : request.DocumentDate;
         var first = period.Row.LastId + 1;
         register.IssueNumbers(period, request.Count, date, context, wallClockMs, request.IdempotencyKey);
         var expiresAtMs = request.IdempotencyKey.IsEmpty
@@ -153,21 +157,21 @@ public sealed partial class RegisterTable : IStateFeature
 
     private CommandResult CreateRegister(CreateRegisterCommand create, CommandContext context)
     {
-        var rule = create.Rule;
-        if (_sequences.Find(create.Name) is { } sequence)
+        var rule = create.PeriodRule;
+        if (_sequences.Find(create.RegisterName) is { } sequence)
         {
             var row = sequence.Row;
             var isSame =
                 sequence.Register is { } register
-                && register.Row.Rule == rule
+                && register.Row.PeriodRule == rule
                 && register.Row.IsChronological == create.IsChronological
-                && row.Start == create.Start
-                && register.Formats.Any(format => format.Format == create.Format)
+                && row.Start == create.StartId
+                && register.FormatRows.Any(format => format.FormatPattern == create.FormatPattern)
                 && (create.PeriodStartIds ?? NoPeriodStartIds).All(start =>
                     rule.TryParsePeriodName(start.Key, out var periodStart)
                     && register.FindPeriod(periodStart)?.Row.StartId == start.Value
                 )
-                && (create.KeyRetentionMs ?? row.KeyRetentionMs) == row.KeyRetentionMs;
+                && (create.IdempotencyKeyRetentionMs ?? row.IdempotencyKeyRetentionMs) == row.IdempotencyKeyRetentionMs;
             return SequenceTable.CreateSettingsResult(
                 isSame ? CommandStatus.Ok : CommandStatus.ConfigurationMismatch,
                 sequence.EffectiveState
@@ -177,19 +181,19 @@ public sealed partial class RegisterTable : IStateFeature
             };
         }
 
-        if (!context.IsAdminOf(create.Name))
+        if (!context.IsAdminOf(create.RegisterName))
         {
             return CommandResult.FromStatus(CommandStatus.Forbidden);
         }
 
-        var nameLength = create.Name.Length;
+        var nameLength = create.RegisterName.Length;
         var periods = new QuotaUsage(
             0,
             (create.PeriodStartIds?.Count ?? 0) * MemoryFootprint.ForPeriod(nameLength).Bytes
         );
         var usage = MemoryFootprint
             .ForRegister(nameLength)
-            .Plus(MemoryFootprint.ForNumberFormat(nameLength, create.Format.Length));
+            .Plus(MemoryFootprint.ForNumberFormat(nameLength, create.FormatPattern.Length));
         if (
             (_sequences.CheckQuota(nameLength, context) ?? CheckQuota(usage.Plus(periods), context)) is
             { } quotaRejection
@@ -198,11 +202,23 @@ public sealed partial class RegisterTable : IStateFeature
             return quotaRejection;
         }
 
-        var retentionMs = create.KeyRetentionMs ?? IdempotencyKeyRules.DefaultRetentionMs;
-        var added = _sequences.Create(create.Name, create.Start, step: 1, retentionMs, context, out var removedNextId);
-        var newRegister = AddRegister(added, new RegisterRow(create.Name, rule, create.IsChronological));
+        var retentionMs = create.IdempotencyKeyRetentionMs ?? IdempotencyKeyRules.DefaultRetentionMs;
+        var added = _sequences.Create(
+            create.RegisterName,
+            create.StartId,
+            step: 1,
+            retentionMs,
+            context,
+            out var removedNextId
+        );
+        var newRegister = AddRegister(added, new RegisterRow(create.RegisterName, rule, create.IsChronological));
         newRegister.SetFormat(
-            new NumberFormatRow(create.Name, EffectiveFromPeriod: default, create.Format, context.OwnerId)
+            new NumberFormatRow(
+                create.RegisterName,
+                EffectiveFromPeriod: default,
+                create.FormatPattern,
+                context.OwnerUserId
+            )
         );
         foreach (var (name, start) in create.PeriodStartIds ?? NoPeriodStartIds)
         {
@@ -212,7 +228,7 @@ public sealed partial class RegisterTable : IStateFeature
 
         return SequenceTable.CreateSettingsResult(CommandStatus.Ok, added.EffectiveState) with
         {
-            FirstValue = removedNextId,
+            FirstIdOrOffset = removedNextId,
         };
     }
 
@@ -223,12 +239,12 @@ public sealed partial class RegisterTable : IStateFeature
             return CommandResult.FromStatus(CommandStatus.Ok);
         }
 
-        if (NumberFormat.Validate(format, register.Row.Rule) is not null)
+        if (NumberFormat.Validate(format, register.Row.PeriodRule) is not null)
         {
             return CommandResult.FromStatus(CommandStatus.InvalidFormat);
         }
 
-        if (register.Row.Rule.Kind == PeriodKind.None && register.NextUnusedPeriodStart != default)
+        if (register.Row.PeriodRule.Kind == PeriodKind.None && register.NextUnusedPeriodStart != default)
         {
             return CommandResult.FromStatus(CommandStatus.FormatImmutable);
         }
@@ -247,7 +263,7 @@ public sealed partial class RegisterTable : IStateFeature
         }
 
         register.SetFormat(
-            new NumberFormatRow(register.Row.RegisterName, register.NextUnusedPeriodStart, format, context.OwnerId)
+            new NumberFormatRow(register.Row.RegisterName, register.NextUnusedPeriodStart, format, context.OwnerUserId)
         );
         return CommandResult.FromStatus(CommandStatus.Ok);
     }
@@ -267,17 +283,20 @@ public sealed partial class RegisterTable : IStateFeature
         }
 
         period!.TryFindNumber(id, out var number);
-        var template = register.GetNumberTemplate(number.Date);
-        if (period.FindVoidedIndex(id) is >= 0 and var index)
+        var template = register.GetNumberTemplate(number.DocumentDate);
+        if (period.FindVoidedNumberIndex(id) is >= 0 and var index)
         {
-            return CreateSuccessResult(id, 1, period.VoidedNumbers[index].TimeMs, template) with
+            return CreateSuccessResult(id, 1, period.VoidedNumbers[index].VoidedAtMs, template) with
             {
                 Status = CommandStatus.NumberVoided,
             };
         }
 
         if (
-            CheckQuota(MemoryFootprint.ForVoidedNumber(voidCommand.Name.Length, voidCommand.Reason.Length), context) is
+            CheckQuota(
+                MemoryFootprint.ForVoidedNumber(voidCommand.RegisterName.Length, voidCommand.Reason.Length),
+                context
+            ) is
             { } quotaRejection
         )
         {
@@ -285,8 +304,8 @@ public sealed partial class RegisterTable : IStateFeature
         }
 
         if (
-            TryFindIdempotencyKey(sequence, number.IdempotencyKey, context.TimeMs, out var record)
-            && IsNumberIssuedUnderKey(record, register, period, id)
+            TryFindIdempotencyKey(sequence, number.IdempotencyKey, context.ClusterTimeMs, out var record)
+            && IsNumberIssuedUnderIdempotencyKey(record, register, period, id)
         )
         {
             if (_idempotencyKeys.CheckQuota(number.IdempotencyKey, context) is { } keyRejection)
@@ -308,21 +327,26 @@ public sealed partial class RegisterTable : IStateFeature
                 context.Position,
                 wallClockMs,
                 voidCommand.Reason,
-                context.OwnerId
+                context.OwnerUserId
             )
         );
-        register.RecomputeLastIssuedDate(period);
+        register.RecomputeLastDocumentDate(period);
         return CreateSuccessResult(id, 1, 0, template);
     }
 
     /// <summary>Whether a key still stands for a number: it may have got another one after its time was over.</summary>
-    private static bool IsNumberIssuedUnderKey(IdempotencyRecord key, Register register, Period period, long id)
+    private static bool IsNumberIssuedUnderIdempotencyKey(
+        IdempotencyRecord key,
+        Register register,
+        Period period,
+        long id
+    )
     {
         var (request, first, _) = key.ReadFields();
         return !request.IsVoided
             && id >= first
-            && id < first + request.Count
-            && register.Row.Rule.GetPeriodStart(request.Date) == period.Row.PeriodStart;
+            && id < first + request.IdCount
+            && register.Row.PeriodRule.GetPeriodStart(request.DocumentDate) == period.Row.PeriodStart;
     }
 
     private CommandResult ClosePeriod(
@@ -332,7 +356,7 @@ public sealed partial class RegisterTable : IStateFeature
         long wallClockMs
     )
     {
-        if (!register.Row.Rule.TryParsePeriodName(close.Period, out var periodStart))
+        if (!register.Row.PeriodRule.TryParsePeriodName(close.PeriodName, out var periodStart))
         {
             return CommandResult.FromStatus(CommandStatus.PeriodNotFound);
         }
@@ -342,7 +366,7 @@ public sealed partial class RegisterTable : IStateFeature
         {
             if (
                 period is null
-                && CheckQuota(MemoryFootprint.ForPeriod(close.Name.Length), context) is { } quotaRejection
+                && CheckQuota(MemoryFootprint.ForPeriod(close.RegisterName.Length), context) is { } quotaRejection
             )
             {
                 return quotaRejection;
@@ -363,21 +387,24 @@ public sealed partial class RegisterTable : IStateFeature
     private static CommandResult RemoveArchivedNumbers(Register register, ArchiveNumbersCommand archive)
     {
         var periodStart = default(DateOnly);
-        if (archive.Period.Length > 0 && !register.Row.Rule.TryParsePeriodName(archive.Period, out periodStart))
+        if (
+            archive.PeriodName.Length > 0
+            && !register.Row.PeriodRule.TryParsePeriodName(archive.PeriodName, out periodStart)
+        )
         {
             return CommandResult.FromStatus(CommandStatus.PeriodNotFound);
         }
 
         var periods =
-            archive.Period.Length == 0 ? register.Periods
+            archive.PeriodName.Length == 0 ? register.Periods
             : register.FindPeriod(periodStart) is { } onlyPeriod ? [onlyPeriod]
             : [];
         if (
             periods.Any(period =>
                 period.VoidedNumbers.Exists(voidRow =>
-                    voidRow.LogPosition > archive.Position
+                    voidRow.LogPosition > archive.MaxLogPosition
                     && period.TryFindNumber(voidRow.Id, out var number)
-                    && number.LogPosition <= archive.Position
+                    && number.LogPosition <= archive.MaxLogPosition
                 )
             )
         )
@@ -385,16 +412,16 @@ public sealed partial class RegisterTable : IStateFeature
             return CommandResult.FromStatus(CommandStatus.RegisterChanged);
         }
 
-        var archivedCount = periods.Sum(period => register.RemoveArchivedNumbers(period, archive.Position));
-        return CommandResult.FromStatus(CommandStatus.Ok) with { LastValue = archivedCount };
+        var archivedCount = periods.Sum(period => register.RemoveArchivedNumbers(period, archive.MaxLogPosition));
+        return CommandResult.FromStatus(CommandStatus.Ok) with { LastIdOrOffset = archivedCount };
     }
 
     /// <summary>
     /// Lets a sequence of a restored cluster go on, above the numbers that are in use. A refusal changes nothing.
     /// </summary>
-    internal CommandStatus ReleaseFence(ReleaseFenceCommand release, CommandContext context) =>
+    internal CommandStatus ReleaseRestoreFence(ReleaseFenceCommand release, CommandContext context) =>
         _sequences.Find(release.Name) is not { } sequence ? CommandStatus.NotFound
-        : _sequences.IsFenceTableFullFor(release.Name) ? CommandStatus.SequenceQuotaExceeded
+        : _sequences.IsRestoreFenceTableFullFor(release.Name) ? CommandStatus.SequenceQuotaExceeded
         : sequence.Register is { } register ? ResumeAfterLastUsedNumbers(register, release.LastUsedNumbers, context)
         : CommandStatus.RegisterNotFound;
 
@@ -415,7 +442,7 @@ public sealed partial class RegisterTable : IStateFeature
                 return CommandStatus.NumberNotFound;
             }
 
-            var periodStart = register.Row.Rule.GetPeriodStart(date);
+            var periodStart = register.Row.PeriodRule.GetPeriodStart(date);
             lastUsedByPeriod[periodStart] =
                 lastUsedByPeriod.GetValueOrDefault(periodStart) is var previous && previous.Id > id
                     ? previous
@@ -445,7 +472,7 @@ public sealed partial class RegisterTable : IStateFeature
             var period = register.FindPeriod(periodStart) ?? register.OpenPeriod(periodStart, context);
             register.IssueNumbers(period, (int)missing[periodStart], date, context, timeMs: 0, key: default);
             register.SkipToId(period, id);
-            _sequences.Fences.ReleasePeriod(register.Row.RegisterName, periodStart);
+            _sequences.RestoreFences.ReleasePeriod(register.Row.RegisterName, periodStart);
         }
 
         return CommandStatus.Ok;
@@ -456,12 +483,12 @@ public sealed partial class RegisterTable : IStateFeature
     /// </summary>
     internal CommandResult RejectIfVoided(string name, in CommandResult result)
     {
-        var (first, last) = (result.FirstValue, result.LastValue);
+        var (first, last) = (result.FirstIdOrOffset, result.LastIdOrOffset);
         return
             result is { Status: CommandStatus.Ok, NumberTemplate: { } template }
             && _sequences.Find(name)?.Register is { } register
             && register
-                .FindPeriod(register.Row.Rule.GetPeriodStart(template.Date))
+                .FindPeriod(register.Row.PeriodRule.GetPeriodStart(template.DocumentDate))
                 ?.VoidedNumbers.Exists(voidRow => voidRow.Id >= first && voidRow.Id <= last) == true
             ? result with
             {
@@ -476,14 +503,14 @@ public sealed partial class RegisterTable : IStateFeature
     private static CommandResult CreateReplayedResult(Register register, IdempotencyRecord keyRecord, int count)
     {
         var (request, first, expiresAtMs) = keyRecord.ReadFields();
-        return request.Count != count
+        return request.IdCount != count
             ? CommandResult.FromStatus(CommandStatus.IdempotencyKeyReused) with
             {
-                KeyExpiresAtMs = expiresAtMs,
+                IdempotencyKeyExpiresAtMs = expiresAtMs,
             }
-            : CreateSuccessResult(first, count, expiresAtMs, register.GetNumberTemplate(request.Date)) with
+            : CreateSuccessResult(first, count, expiresAtMs, register.GetNumberTemplate(request.DocumentDate)) with
             {
-                IsReplayedByKey = true,
+                IsReplayedByIdempotencyKey = true,
                 Status = request.IsVoided ? CommandStatus.NumberVoided : CommandStatus.Ok,
             };
     }
@@ -497,10 +524,10 @@ public sealed partial class RegisterTable : IStateFeature
         new()
         {
             Status = CommandStatus.Ok,
-            FirstValue = first,
-            LastValue = first + count - 1,
+            FirstIdOrOffset = first,
+            LastIdOrOffset = first + count - 1,
             SequenceStep = 1,
-            KeyExpiresAtMs = expiresAtMs,
+            IdempotencyKeyExpiresAtMs = expiresAtMs,
             NumberTemplate = template,
         };
 

@@ -7,16 +7,16 @@ namespace Ordo.StateMachine;
 /// <summary>Lifts fences in a restored cluster. Repeating a release has no further effect.</summary>
 /// <remarks>
 /// A release that has only a name states that nothing was issued after the latest backup. Neither that statement nor
-/// <see cref="SkipCount"/> lifts a fence that is <see cref="FenceState.Inherited"/>.
+/// <see cref="SkipIdCount"/> lifts a fence that is <see cref="RestoreFenceState.Inherited"/>.
 /// </remarks>
 /// <param name="Name">The sequence, or an empty string for everything that the latest restore fenced.</param>
 /// <param name="LastUsedId">
 /// The last ID in use, or 0. The sequence continues above it, and is created if the backup does not know it.
 /// </param>
-/// <param name="SkipCount">
+/// <param name="SkipIdCount">
 /// The number of IDs to skip, or 0. It does not release registers, or sequences that the backup does not know.
 /// </param>
-public sealed record ReleaseFenceCommand(string Name, long LastUsedId = 0, long SkipCount = 0) : Command
+public sealed record ReleaseFenceCommand(string Name, long LastUsedId = 0, long SkipIdCount = 0) : Command
 {
     private const int MaxLastUsedNumbers = 1000;
 
@@ -29,12 +29,12 @@ public sealed record ReleaseFenceCommand(string Name, long LastUsedId = 0, long 
     /// Releases only what the backup does not know: new sequence names if <see cref="Name"/> is empty, and otherwise
     /// new periods of that register. Everything that the backup knows stays fenced.
     /// </summary>
-    public bool AllowNew { get; init; }
+    public bool AllowNewNamesOrPeriods { get; init; }
 
     /// <summary>
     /// States that the sequence has never issued a number, in this cluster or in any that it was restored from.
     /// </summary>
-    public bool NeverUsed { get; init; }
+    public bool IsSequenceNeverUsed { get; init; }
 
     internal override CommandKind Kind =>
         LastUsedNumbers.Count == 0 ? CommandKind.ReleaseFence : CommandKind.ReleaseRegisterFence;
@@ -42,19 +42,25 @@ public sealed record ReleaseFenceCommand(string Name, long LastUsedId = 0, long 
     public override string? Validate() =>
         (Name.Length == 0 ? null : SequenceName.Validate(Name))
         ?? (
-            AllowNew && (LastUsedId != 0 || SkipCount != 0 || LastUsedNumbers.Count > 0)
+            AllowNewNamesOrPeriods && (LastUsedId != 0 || SkipIdCount != 0 || LastUsedNumbers.Count > 0)
                 ? "allowNew cannot be combined with above or advance. Send separate requests."
                 : null
         )
         ?? (
-            NeverUsed
-            && (Name.Length == 0 || AllowNew || LastUsedId != 0 || SkipCount != 0 || LastUsedNumbers.Count > 0)
+            IsSequenceNeverUsed
+            && (
+                Name.Length == 0
+                || AllowNewNamesOrPeriods
+                || LastUsedId != 0
+                || SkipIdCount != 0
+                || LastUsedNumbers.Count > 0
+            )
                 ? "neverUsed applies to one sequence, and cannot be combined with other fields."
                 : null
         )
-        ?? (LastUsedId < 0 || SkipCount < 0 ? "An id, and a number of ids to leave out, is 0 or more." : null)
+        ?? (LastUsedId < 0 || SkipIdCount < 0 ? "An id, and a number of ids to leave out, is 0 or more." : null)
         ?? (
-            LastUsedId > 0 && (SkipCount > 0 || Name.Length == 0)
+            LastUsedId > 0 && (SkipIdCount > 0 || Name.Length == 0)
                 ? "An id is for one sequence, and without a number of ids to leave out."
                 : null
         )
@@ -62,10 +68,12 @@ public sealed record ReleaseFenceCommand(string Name, long LastUsedId = 0, long 
             LastUsedNumbers.Count > 0
             && (
                 LastUsedId > 0
-                || SkipCount > 0
+                || SkipIdCount > 0
                 || Name.Length == 0
                 || LastUsedNumbers.Count > MaxLastUsedNumbers
-                || LastUsedNumbers.Any(static number => number is not { Length: > 0 and <= 2 * NumberFormat.MaxLength })
+                || LastUsedNumbers.Any(static number =>
+                    number is not { Length: > 0 and <= 2 * NumberFormat.MaxPatternLength }
+                )
             )
                 ? $"Printed numbers are for one sequence, at most {MaxLastUsedNumbers} of them, and without anything else."
                 : null
@@ -77,9 +85,9 @@ public sealed record ReleaseFenceCommand(string Name, long LastUsedId = 0, long 
         if (LastUsedNumbers.Count == 0)
         {
             writer.WriteVarUInt64((ulong)LastUsedId);
-            writer.WriteVarUInt64((ulong)SkipCount);
-            writer.WriteBool(AllowNew);
-            writer.WriteBool(NeverUsed);
+            writer.WriteVarUInt64((ulong)SkipIdCount);
+            writer.WriteBool(AllowNewNamesOrPeriods);
+            writer.WriteBool(IsSequenceNeverUsed);
             return;
         }
 

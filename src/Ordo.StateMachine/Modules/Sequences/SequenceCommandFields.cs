@@ -11,7 +11,7 @@ internal ref struct SequenceCommandFields
 {
     public ReadOnlySpan<byte> Name { get; private set; }
 
-    public int Count { get; private set; }
+    public int IdCount { get; private set; }
 
     public bool CreateIfMissing { get; private set; }
 
@@ -23,14 +23,14 @@ internal ref struct SequenceCommandFields
     public long Step { get; private set; }
 
     /// <summary>How long keys are kept, in milliseconds; 0 when the command does not say.</summary>
-    public long KeyRetentionMs { get; private set; }
+    public long IdempotencyKeyRetentionMs { get; private set; }
 
     /// <summary>
     /// Above which id a sequence goes on, and how many ids it leaves out; 0 when the command does not say.
     /// </summary>
     public long LastUsedId { get; private set; }
 
-    public long SkipCount { get; private set; }
+    public long SkipIdCount { get; private set; }
 
     public bool AllowNewNamesOrPeriods { get; private set; }
 
@@ -64,7 +64,7 @@ internal ref struct SequenceCommandFields
         {
             CommandKind.NextIds => new NextIdsCommand(
                 Encoding.ASCII.GetString(Name),
-                Count,
+                IdCount,
                 CreateIfMissing,
                 IdempotencyKey.IsEmpty ? null : Encoding.ASCII.GetString(IdempotencyKey)
             ),
@@ -72,15 +72,15 @@ internal ref struct SequenceCommandFields
                 Encoding.ASCII.GetString(Name),
                 Start,
                 Step,
-                KeyRetentionMs == 0 ? null : KeyRetentionMs
+                IdempotencyKeyRetentionMs == 0 ? null : IdempotencyKeyRetentionMs
             ),
             CommandKind.RemoveSequence => new RemoveSequenceCommand(Encoding.ASCII.GetString(Name)),
-            CommandKind.ReleaseFence => new ReleaseFenceCommand(Encoding.ASCII.GetString(Name), LastUsedId, SkipCount)
+            CommandKind.ReleaseFence => new ReleaseFenceCommand(Encoding.ASCII.GetString(Name), LastUsedId, SkipIdCount)
             {
-                AllowNew = AllowNewNamesOrPeriods,
-                NeverUsed = IsSequenceNeverUsed,
+                AllowNewNamesOrPeriods = AllowNewNamesOrPeriods,
+                IsSequenceNeverUsed = IsSequenceNeverUsed,
             },
-            _ => new SetKeyRetentionCommand(Encoding.ASCII.GetString(Name), KeyRetentionMs),
+            _ => new SetKeyRetentionCommand(Encoding.ASCII.GetString(Name), IdempotencyKeyRetentionMs),
         };
 
     private static SequenceCommandFields ReadNextIds(scoped ref ByteReader reader)
@@ -88,13 +88,13 @@ internal ref struct SequenceCommandFields
         var request = new SequenceCommandFields
         {
             Name = reader.ReadLengthPrefixedBytes(),
-            Count = reader.ReadBoundedInt32(SequenceRules.MaxIdsPerCommand),
+            IdCount = reader.ReadBoundedInt32(SequenceRules.MaxIdsPerCommand),
             CreateIfMissing = reader.ReadBool(),
             IdempotencyKey = reader.ReadLengthPrefixedBytes(),
         };
         if (
             !SequenceName.IsValid(request.Name)
-            || request.Count == 0
+            || request.IdCount == 0
             || !(request.IdempotencyKey.IsEmpty || IdempotencyKeyRules.IsValid(request.IdempotencyKey))
         )
         {
@@ -111,11 +111,15 @@ internal ref struct SequenceCommandFields
             Name = reader.ReadLengthPrefixedBytes(),
             Start = (long)reader.ReadVarUInt64(),
             Step = (long)reader.ReadVarUInt64(),
-            KeyRetentionMs = (long)reader.ReadVarUInt64(),
+            IdempotencyKeyRetentionMs = (long)reader.ReadVarUInt64(),
         };
         var error = SequenceRules.ValidateStart(request.Start)
             ?? SequenceRules.ValidateStep(request.Step)
-            ?? (request.KeyRetentionMs == 0 ? null : IdempotencyKeyRules.ValidateRetention(request.KeyRetentionMs));
+            ?? (
+                request.IdempotencyKeyRetentionMs == 0
+                    ? null
+                    : IdempotencyKeyRules.ValidateRetention(request.IdempotencyKeyRetentionMs)
+            );
         if (error is not null || !SequenceName.IsValid(request.Name))
         {
             reader.MarkFailed();
@@ -141,17 +145,17 @@ internal ref struct SequenceCommandFields
         {
             Name = reader.ReadLengthPrefixedBytes(),
             LastUsedId = (long)reader.ReadVarUInt64(),
-            SkipCount = (long)reader.ReadVarUInt64(),
+            SkipIdCount = (long)reader.ReadVarUInt64(),
             AllowNewNamesOrPeriods = reader.ReadBool(),
             IsSequenceNeverUsed = reader.ReadBool(),
         };
         if (
             request.LastUsedId < 0
-            || request.SkipCount < 0
-            || (request.AllowNewNamesOrPeriods && (request.LastUsedId > 0 || request.SkipCount > 0))
+            || request.SkipIdCount < 0
+            || (request.AllowNewNamesOrPeriods && (request.LastUsedId > 0 || request.SkipIdCount > 0))
             || (request.IsSequenceNeverUsed && (request.Name.IsEmpty || request.AllowNewNamesOrPeriods))
-            || (request.IsSequenceNeverUsed && (request.LastUsedId > 0 || request.SkipCount > 0))
-            || (request.LastUsedId > 0 && (request.SkipCount > 0 || request.Name.IsEmpty))
+            || (request.IsSequenceNeverUsed && (request.LastUsedId > 0 || request.SkipIdCount > 0))
+            || (request.LastUsedId > 0 && (request.SkipIdCount > 0 || request.Name.IsEmpty))
             || !(request.Name.IsEmpty || SequenceName.IsValid(request.Name))
         )
         {
@@ -166,11 +170,11 @@ internal ref struct SequenceCommandFields
         var request = new SequenceCommandFields
         {
             Name = reader.ReadLengthPrefixedBytes(),
-            KeyRetentionMs = (long)reader.ReadVarUInt64(),
+            IdempotencyKeyRetentionMs = (long)reader.ReadVarUInt64(),
         };
         if (
             !SequenceName.IsValid(request.Name)
-            || IdempotencyKeyRules.ValidateRetention(request.KeyRetentionMs) is not null
+            || IdempotencyKeyRules.ValidateRetention(request.IdempotencyKeyRetentionMs) is not null
         )
         {
             reader.MarkFailed();

@@ -31,8 +31,12 @@ public sealed record NextIdsCommand(
 /// <summary>
 /// Creates a sequence; the same again changes nothing. A null key retention means 7 days, or what the sequence has.
 /// </summary>
-public sealed record CreateSequenceCommand(string Name, long Start = 1, long Step = 1, long? KeyRetentionMs = null)
-    : Command
+public sealed record CreateSequenceCommand(
+    string Name,
+    long Start = 1,
+    long Step = 1,
+    long? IdempotencyKeyRetentionMs = null
+) : Command
 {
     internal override CommandKind Kind => CommandKind.CreateSequence;
 
@@ -40,31 +44,31 @@ public sealed record CreateSequenceCommand(string Name, long Start = 1, long Ste
         SequenceName.Validate(Name)
         ?? SequenceRules.ValidateStart(Start)
         ?? SequenceRules.ValidateStep(Step)
-        ?? (KeyRetentionMs is { } retention ? IdempotencyKeyRules.ValidateRetention(retention) : null);
+        ?? (IdempotencyKeyRetentionMs is { } retention ? IdempotencyKeyRules.ValidateRetention(retention) : null);
 
     internal override void WriteFields(ByteWriter writer)
     {
         writer.WriteString(Name);
         writer.WriteVarUInt64((ulong)Start);
         writer.WriteVarUInt64((ulong)Step);
-        writer.WriteVarUInt64((ulong)(KeyRetentionMs ?? 0));
+        writer.WriteVarUInt64((ulong)(IdempotencyKeyRetentionMs ?? 0));
     }
 }
 
 /// <summary>
 /// Changes how long a sequence keeps keys: those that come from then on. None expires before one that came earlier.
 /// </summary>
-public sealed record SetKeyRetentionCommand(string Name, long KeyRetentionMs) : Command
+public sealed record SetKeyRetentionCommand(string Name, long IdempotencyKeyRetentionMs) : Command
 {
     internal override CommandKind Kind => CommandKind.SetKeyRetention;
 
     public override string? Validate() =>
-        SequenceName.Validate(Name) ?? IdempotencyKeyRules.ValidateRetention(KeyRetentionMs);
+        SequenceName.Validate(Name) ?? IdempotencyKeyRules.ValidateRetention(IdempotencyKeyRetentionMs);
 
     internal override void WriteFields(ByteWriter writer)
     {
         writer.WriteString(Name);
-        writer.WriteVarUInt64((ulong)KeyRetentionMs);
+        writer.WriteVarUInt64((ulong)IdempotencyKeyRetentionMs);
     }
 }
 

@@ -5,11 +5,16 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>One sequence. Before its first id is given, the last one is start − step.</summary>
-public readonly record struct SequenceState(string Name, long Start, long Step, long LastId, long KeyRetentionMs)
-    : IStateRecord
+public readonly record struct SequenceState(
+    string Name,
+    long Start,
+    long Step,
+    long LastId,
+    long IdempotencyKeyRetentionMs
+) : IStateRecord
 {
     /// <summary>The user whose quota the sequence counts against, or 0.</summary>
-    internal ulong OwnerId { get; init; }
+    internal ulong OwnerUserId { get; init; }
 
     /// <summary>
     /// If a release of a fenced name created this sequence with assumed settings, the time of the backup, in Unix
@@ -62,8 +67,8 @@ public readonly record struct SequenceState(string Name, long Start, long Step, 
         writer.WriteUInt64((ulong)Start);
         writer.WriteUInt64((ulong)Step);
         writer.WriteUInt64((ulong)LastId);
-        writer.WriteUInt64((ulong)KeyRetentionMs);
-        writer.WriteVarUInt64(OwnerId);
+        writer.WriteUInt64((ulong)IdempotencyKeyRetentionMs);
+        writer.WriteVarUInt64(OwnerUserId);
         writer.WriteVarUInt64((ulong)RefenceOnRemovalBackupTimeMs);
     }
 
@@ -78,7 +83,7 @@ public readonly record struct SequenceState(string Name, long Start, long Step, 
             (long)reader.ReadUInt64()
         )
         {
-            OwnerId = reader.ReadVarUInt64(),
+            OwnerUserId = reader.ReadVarUInt64(),
             RefenceOnRemovalBackupTimeMs = (long)reader.ReadVarUInt64(),
         };
         if (!SequenceName.IsValid(name) || !row.IsValid)
@@ -93,7 +98,7 @@ public readonly record struct SequenceState(string Name, long Start, long Step, 
         (
             SequenceRules.ValidateStart(Start)
             ?? SequenceRules.ValidateStep(Step)
-            ?? IdempotencyKeyRules.ValidateRetention(KeyRetentionMs)
+            ?? IdempotencyKeyRules.ValidateRetention(IdempotencyKeyRetentionMs)
         )
             is null
         && RefenceOnRemovalBackupTimeMs is >= 0 and <= CommandCodec.MaxTimeMs

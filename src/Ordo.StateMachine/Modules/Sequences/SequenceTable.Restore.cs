@@ -8,14 +8,18 @@ namespace Ordo.StateMachine;
 // What a restore and the release commands after it do to sequences.
 public sealed partial class SequenceTable
 {
-    internal FenceTable Fences { get; }
+    internal RestoreFenceTable RestoreFences { get; }
 
     /// <summary>Returns the active fences, ordered by name and period. Empty unless the cluster was restored.</summary>
-    public IReadOnlyList<Fence> ListFences() =>
-        [.. Fences.All.Where(fence => fence.IsActive).Order(Comparer<Fence>.Create(Fence.Compare))];
+    public IReadOnlyList<RestoreFence> ListActiveRestoreFences() =>
+        [
+            .. RestoreFences
+                .All.Where(fence => fence.IsActive)
+                .Order(Comparer<RestoreFence>.Create(RestoreFence.Compare)),
+        ];
 
     /// <summary>Fences every sequence and period, including those that this state does not know.</summary>
-    internal void FenceAll(long backupTimeMs)
+    internal void FenceAllAfterRestore(long backupTimeMs)
     {
         var knownScopes = new List<(string Name, DateOnly? Period)>();
         foreach (var name in _tombstones.Names)
@@ -32,38 +36,39 @@ public sealed partial class SequenceTable
             }
         }
 
-        Fences.FenceAll(knownScopes, backupTimeMs);
+        RestoreFences.FenceAll(knownScopes, backupTimeMs);
     }
 
     /// <summary>Executes a release that has no printed numbers. A rejected release changes nothing.</summary>
-    internal CommandStatus ReleaseFence(ReleaseFenceCommand release, CommandContext context)
+    internal CommandStatus ReleaseRestoreFence(ReleaseFenceCommand release, CommandContext context)
     {
         if (release.Name.Length == 0)
         {
-            return ReleaseAllFences(release);
+            return ReleaseAllRestoreFences(release);
         }
 
-        if (release.NeverUsed && HasIssuedNumbers(release.Name))
+        if (release.IsSequenceNeverUsed && HasIssuedNumbers(release.Name))
         {
             return CommandStatus.ConfigurationMismatch;
         }
 
-        var coversOnlyLatestRestore = release is { LastUsedId: 0, AllowNew: false, NeverUsed: false };
-        if (coversOnlyLatestRestore && Fences.HasInheritedFence(release.Name))
+        var coversOnlyLatestRestore =
+            release is { LastUsedId: 0, AllowNewNamesOrPeriods: false, IsSequenceNeverUsed: false };
+        if (coversOnlyLatestRestore && RestoreFences.HasInheritedFence(release.Name))
         {
             return CommandStatus.FencedAfterRestore;
         }
 
-        if (IsFenceTableFullFor(release.Name))
+        if (IsRestoreFenceTableFullFor(release.Name))
         {
             return CommandStatus.SequenceQuotaExceeded;
         }
 
         return Find(release.Name) switch
         {
-            null => ReleaseMissingSequenceFence(release, context),
-            { Register: { } register } => ReleaseRegisterFence(register, release, context),
-            var sequence => ReleasePlainSequenceFence(sequence, release),
+            null => ReleaseRestoreFenceOfMissingSequence(release, context),
+            { Register: { } register } => ReleaseRestoreFenceOfRegister(register, release, context),
+            var sequence => ReleaseRestoreFenceOfPlainSequence(sequence, release),
         };
     }
 
@@ -72,8 +77,10 @@ public sealed partial class SequenceTable
     /// While unknown names are fenced, every released name needs an entry, which outlives its sequence. The limit leaves
     /// space for a full backup and as many names again. Allowing new names removes the released entries.
     /// </remarks>
-    internal bool IsFenceTableFullFor(string name) =>
-        Fences.Find(name).IsActive && !Fences.Contains(name) && Fences.SequenceNameCount > 2 * _limits.MaxSequences;
+    internal bool IsRestoreFenceTableFullFor(string name) =>
+        RestoreFences.Find(name).IsActive
+        && !RestoreFences.ContainsSequenceName(name)
+        && RestoreFences.SequenceNameCount > 2 * _limits.MaxSequences;
 
     /// <summary>Whether this state shows that a name has issued a number.</summary>
     private bool HasIssuedNumbers(string name) =>
@@ -84,17 +91,17 @@ public sealed partial class SequenceTable
             var sequence => sequence.Row.LastId >= sequence.Row.Start,
         };
 
-    private CommandStatus ReleaseAllFences(ReleaseFenceCommand release)
+    private CommandStatus ReleaseAllRestoreFences(ReleaseFenceCommand release)
     {
-        if (release.AllowNew)
+        if (release.AllowNewNamesOrPeriods)
         {
-            Fences.AllowNewSequenceNames();
+            RestoreFences.AllowNewSequenceNames();
             return CommandStatus.Ok;
         }
 
-        if (release.SkipCount == 0)
+        if (release.SkipIdCount == 0)
         {
-            Fences.ReleaseFencesOfLatestRestore();
+            RestoreFences.ReleaseFencesOfLatestRestore();
             return CommandStatus.Ok;
         }
 
@@ -102,28 +109,28 @@ public sealed partial class SequenceTable
         var sequences = _byName
             .All.Where(sequence =>
                 sequence.Register is null
-                && Fences.Contains(sequence.Row.Name)
-                && Fences.Find(sequence.Row.Name).State == FenceState.Fenced
+                && RestoreFences.ContainsSequenceName(sequence.Row.Name)
+                && RestoreFences.Find(sequence.Row.Name).State == RestoreFenceState.Fenced
             )
             .ToList();
-        if (!sequences.TrueForAll(sequence => sequence.Row.TrySkipIds(release.SkipCount, out _)))
+        if (!sequences.TrueForAll(sequence => sequence.Row.TrySkipIds(release.SkipIdCount, out _)))
         {
             return CommandStatus.SequenceExhausted;
         }
 
-        sequences.ForEach(sequence => ReleasePlainSequenceFence(sequence, release));
+        sequences.ForEach(sequence => ReleaseRestoreFenceOfPlainSequence(sequence, release));
         return CommandStatus.Ok;
     }
 
-    private CommandStatus ReleasePlainSequenceFence(Sequence sequence, ReleaseFenceCommand release)
+    private CommandStatus ReleaseRestoreFenceOfPlainSequence(Sequence sequence, ReleaseFenceCommand release)
     {
-        if (release.AllowNew)
+        if (release.AllowNewNamesOrPeriods)
         {
             return CommandStatus.RegisterNotFound;
         }
 
         // A repeated release must not skip IDs again. A last ID still counts, because the first may have been too low.
-        if (release.LastUsedId == 0 && !Fences.Find(sequence.Row.Name).IsActive)
+        if (release.LastUsedId == 0 && !RestoreFences.Find(sequence.Row.Name).IsActive)
         {
             return CommandStatus.Ok;
         }
@@ -132,18 +139,22 @@ public sealed partial class SequenceTable
         var succeeded =
             release.LastUsedId > 0
                 ? row.TrySkipPastId(release.LastUsedId, out var next)
-                : row.TrySkipIds(release.SkipCount, out next);
+                : row.TrySkipIds(release.SkipIdCount, out next);
         if (!succeeded)
         {
             return CommandStatus.SequenceExhausted;
         }
 
         _contentHash.Replace(ref sequence.Row, next);
-        Fences.ReleaseSequence(row.Name);
+        RestoreFences.ReleaseSequence(row.Name);
         return CommandStatus.Ok;
     }
 
-    private CommandStatus ReleaseRegisterFence(Register register, ReleaseFenceCommand release, CommandContext context)
+    private CommandStatus ReleaseRestoreFenceOfRegister(
+        Register register,
+        ReleaseFenceCommand release,
+        CommandContext context
+    )
     {
         if (release.LastUsedId > 0)
         {
@@ -155,28 +166,28 @@ public sealed partial class SequenceTable
             );
         }
 
-        if (release.SkipCount > 0)
+        if (release.SkipIdCount > 0)
         {
             return CommandStatus.NumberNotFound; // A register accounts for every number, so it cannot skip any.
         }
 
-        if (release.AllowNew)
+        if (release.AllowNewNamesOrPeriods)
         {
-            Fences.AllowNewPeriods(release.Name);
+            RestoreFences.AllowNewPeriods(release.Name);
         }
         else
         {
-            Fences.ReleaseSequence(release.Name);
+            RestoreFences.ReleaseSequence(release.Name);
         }
 
         return CommandStatus.Ok;
     }
 
     /// <summary>Releases a name that has no sequence: the backup does not know it, or knows it as removed.</summary>
-    private CommandStatus ReleaseMissingSequenceFence(ReleaseFenceCommand release, CommandContext context)
+    private CommandStatus ReleaseRestoreFenceOfMissingSequence(ReleaseFenceCommand release, CommandContext context)
     {
         var name = release.Name;
-        if (release.AllowNew || release.SkipCount > 0)
+        if (release.AllowNewNamesOrPeriods || release.SkipIdCount > 0)
         {
             return CommandStatus.NotFound;
         }
@@ -207,7 +218,7 @@ public sealed partial class SequenceTable
 
             // It gets the settings of a sequence that its first request created.
             var sequence = Create(name, start: 1, step: 1, IdempotencyKeyRules.DefaultRetentionMs, context, out _);
-            var assumedSettingsBackupMs = Fences.Find(name) is { IsActive: true } fence
+            var assumedSettingsBackupMs = RestoreFences.Find(name) is { IsActive: true } fence
                 ? Math.Max(fence.BackupTimeMs, 1)
                 : 0;
             _contentHash.Replace(
@@ -220,7 +231,7 @@ public sealed partial class SequenceTable
             );
         }
 
-        Fences.ReleaseSequence(name);
+        RestoreFences.ReleaseSequence(name);
         return CommandStatus.Ok;
     }
 }

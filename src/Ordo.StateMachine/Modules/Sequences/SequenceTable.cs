@@ -20,12 +20,12 @@ public sealed partial class SequenceTable : IStateFeature
     private Sequence? _lastLoadedSequence;
 
     internal SequenceTable(ContentHash contentHash, StateLimits limits, QuotaTable quotas, IdempotencyKeyStore keys) =>
-        (_contentHash, _limits, _quotas, _idempotencyKeys, Fences) = (
+        (_contentHash, _limits, _quotas, _idempotencyKeys, RestoreFences) = (
             contentHash,
             limits,
             quotas,
             keys,
-            new FenceTable(contentHash)
+            new RestoreFenceTable(contentHash)
         );
 
     public int Count => _byName.Count;
@@ -44,9 +44,9 @@ public sealed partial class SequenceTable : IStateFeature
             CommandKind.CreateSequence => Create(request, context),
             CommandKind.RemoveSequence => Remove(request, context),
             CommandKind.ReleaseFence => CommandResult.FromStatus(
-                ReleaseFence((ReleaseFenceCommand)request.ToCommand(command.Kind), context)
+                ReleaseRestoreFence((ReleaseFenceCommand)request.ToCommand(command.Kind), context)
             ),
-            _ => SetKeyRetention(request),
+            _ => SetIdempotencyKeyRetention(request),
         };
     }
 
@@ -60,7 +60,7 @@ public sealed partial class SequenceTable : IStateFeature
         if (
             hasKey
             && sequence is { Register: null, IdempotencyKeys: { } keys }
-            && keys.TryFind(request.IdempotencyKey, context.TimeMs, out var keyRecord)
+            && keys.TryFind(request.IdempotencyKey, context.ClusterTimeMs, out var keyRecord)
         )
         {
             return ReplayResultOrRejectKeyReuse(sequence.Row, keyRecord, request);
@@ -94,7 +94,7 @@ public sealed partial class SequenceTable : IStateFeature
             context,
             out _
         );
-        if (!sequence.Row.TryAdvance(request.Count, out var advanced))
+        if (!sequence.Row.TryAdvance(request.IdCount, out var advanced))
         {
             return CommandResult.FromStatus(CommandStatus.SequenceExhausted);
         }
@@ -105,12 +105,12 @@ public sealed partial class SequenceTable : IStateFeature
             ? StoreIdempotencyKey(
                 sequence,
                 request.IdempotencyKey,
-                new RequestFingerprint(request.Count, request.CreateIfMissing),
+                new RequestFingerprint(request.IdCount, request.CreateIfMissing),
                 first,
                 context
             )
             : 0;
-        return CreateSuccessResult(advanced.Step, first, request.Count, expiresAtMs);
+        return CreateSuccessResult(advanced.Step, first, request.IdCount, expiresAtMs);
     }
 
     /// <summary>
@@ -132,17 +132,20 @@ public sealed partial class SequenceTable : IStateFeature
         )
         {
             // This precedes the fence, because a removed sequence must be created before its last ID can be stated.
-            rejection = CommandResult.FromStatus(CommandStatus.SequenceRemoved) with { FirstValue = tombstone.NextId };
+            rejection = CommandResult.FromStatus(CommandStatus.SequenceRemoved) with
+            {
+                FirstIdOrOffset = tombstone.NextId,
+            };
         }
         else if (
-            !Fences.IsEmpty
-            && Fences.Find(sequence?.Row.Name ?? Encoding.ASCII.GetString(name)) is { IsActive: true } fence
+            !RestoreFences.IsEmpty
+            && RestoreFences.Find(sequence?.Row.Name ?? Encoding.ASCII.GetString(name)) is { IsActive: true } fence
         )
         {
             rejection = CommandResult.FromStatus(CommandStatus.FencedAfterRestore) with
             {
-                FirstValue = sequence?.Row.NextId ?? 0,
-                KeyExpiresAtMs = fence.BackupTimeMs,
+                FirstIdOrOffset = sequence?.Row.NextId ?? 0,
+                IdempotencyKeyExpiresAtMs = fence.BackupTimeMs,
             };
         }
         else if (sequence is null && !createIfMissing)
@@ -159,11 +162,15 @@ public sealed partial class SequenceTable : IStateFeature
     /// </summary>
     private CommandResult Create(in SequenceCommandFields request, CommandContext context)
     {
-        var retentionMs = request.KeyRetentionMs == 0 ? IdempotencyKeyRules.DefaultRetentionMs : request.KeyRetentionMs;
+        var retentionMs =
+            request.IdempotencyKeyRetentionMs == 0
+                ? IdempotencyKeyRules.DefaultRetentionMs
+                : request.IdempotencyKeyRetentionMs;
         if (_byName.Find(request.Name) is { } sequence)
         {
             var row = sequence.Row;
-            var retentionMatches = row.KeyRetentionMs == retentionMs || request.KeyRetentionMs == 0;
+            var retentionMatches =
+                row.IdempotencyKeyRetentionMs == retentionMs || request.IdempotencyKeyRetentionMs == 0;
             var isSame =
                 row.Start == request.Start && row.Step == request.Step && retentionMatches && sequence.Register is null;
             return CreateSettingsResult(
@@ -188,13 +195,16 @@ public sealed partial class SequenceTable : IStateFeature
         }
 
         // This sequence does not continue where the backup ended, so skipping IDs must not release its name.
-        if (Fences.Contains(name) && Fences.Find(name) is { State: FenceState.Fenced } fence)
+        if (
+            RestoreFences.ContainsSequenceName(name)
+            && RestoreFences.Find(name) is { State: RestoreFenceState.Fenced } fence
+        )
         {
-            Fences.FenceUntilLastNumberIsKnown(name, fence.BackupTimeMs);
+            RestoreFences.FenceUntilLastNumberIsKnown(name, fence.BackupTimeMs);
         }
 
         var added = Create(name, request.Start, request.Step, retentionMs, context, out var removedNextId);
-        return CreateSettingsResult(CommandStatus.Ok, added.Row) with { FirstValue = removedNextId };
+        return CreateSettingsResult(CommandStatus.Ok, added.Row) with { FirstIdOrOffset = removedNextId };
     }
 
     /// <summary>Returns the result that rejects a command, or null if another sequence fits the quota.</summary>
@@ -221,17 +231,23 @@ public sealed partial class SequenceTable : IStateFeature
             removedNextId = row.NextId;
         }
 
-        return Add(SequenceState.Create(name, start, step, retentionMs) with { OwnerId = context.OwnerId });
+        return Add(SequenceState.Create(name, start, step, retentionMs) with { OwnerUserId = context.OwnerUserId });
     }
 
-    private CommandResult SetKeyRetention(in SequenceCommandFields request)
+    private CommandResult SetIdempotencyKeyRetention(in SequenceCommandFields request)
     {
         if (_byName.Find(request.Name) is not { } sequence)
         {
             return CommandResult.FromStatus(CommandStatus.NotFound);
         }
 
-        _contentHash.Replace(ref sequence.Row, sequence.Row with { KeyRetentionMs = request.KeyRetentionMs });
+        _contentHash.Replace(
+            ref sequence.Row,
+            sequence.Row with
+            {
+                IdempotencyKeyRetentionMs = request.IdempotencyKeyRetentionMs,
+            }
+        );
         return CreateSettingsResult(CommandStatus.Ok, sequence.EffectiveState);
     }
 
@@ -255,21 +271,21 @@ public sealed partial class SequenceTable : IStateFeature
 
         var nextId = sequence.EffectiveState.NextId;
         sequence.Register?.OnRemoved();
-        Fences.OnSequenceRemoved(sequence.Row.Name);
+        RestoreFences.OnSequenceRemoved(sequence.Row.Name);
         if (sequence.Row.RefenceOnRemovalBackupTimeMs > 0)
         {
             // The operator is probably correcting the settings, and the removal discards the last ID that was stated.
-            Fences.FenceUntilLastNumberIsKnown(sequence.Row.Name, sequence.Row.RefenceOnRemovalBackupTimeMs);
+            RestoreFences.FenceUntilLastNumberIsKnown(sequence.Row.Name, sequence.Row.RefenceOnRemovalBackupTimeMs);
         }
 
         _contentHash.Remove(sequence.Row);
         _byName.Remove(sequence.Row.Name);
         _quotas.Refund(
             QuotaResource.Sequences,
-            sequence.Row.OwnerId,
+            sequence.Row.OwnerUserId,
             MemoryFootprint.ForSequence(sequence.Row.Name.Length)
         );
-        TryAddTombstone(new TombstoneRow(context.Position, sequence.Row.Name, nextId, context.OwnerId));
+        TryAddTombstone(new TombstoneRow(context.Position, sequence.Row.Name, nextId, context.OwnerUserId));
         return CommandResult.FromStatus(CommandStatus.Ok);
     }
 
@@ -293,10 +309,10 @@ public sealed partial class SequenceTable : IStateFeature
         var step = sequence.Row.Step;
         info = new IdempotencyKeyInfo(
             first,
-            ComputeLastId(step, first, request.Count),
+            ComputeLastId(step, first, request.IdCount),
             step,
             expiresAtMs,
-            sequence.Register?.GetNumberTemplate(request.Date),
+            sequence.Register?.GetNumberTemplate(request.DocumentDate),
             request.IsVoided
         );
         return true;
@@ -317,7 +333,7 @@ public sealed partial class SequenceTable : IStateFeature
             return false;
         }
 
-        result = CreateReplayedResult(sequence.Row, record) with { IsReplayedByKey = false };
+        result = CreateReplayedResult(sequence.Row, record) with { IsReplayedByIdempotencyKey = false };
         return true;
     }
 
@@ -345,7 +361,7 @@ public sealed partial class SequenceTable : IStateFeature
             sections.Add(_tombstones.CaptureSnapshot());
         }
 
-        if (Fences.CaptureSnapshot() is { } fences)
+        if (RestoreFences.CaptureSnapshot() is { } fences)
         {
             sections.Add(fences);
         }
@@ -370,7 +386,7 @@ public sealed partial class SequenceTable : IStateFeature
                     && !fields.HasFailed
                     && TryLoadTombstone(tombstone, context.Position);
             case RecordKind.Fence:
-                return Fences.TryLoadSnapshotRecord(ref fields);
+                return RestoreFences.TryLoadSnapshotRecord(ref fields);
             default:
                 return null;
         }
@@ -434,28 +450,31 @@ public sealed partial class SequenceTable : IStateFeature
     )
     {
         var (fingerprint, _, expiresAtMs) = keyRecord.ReadFields();
-        return fingerprint == new RequestFingerprint(request.Count, request.CreateIfMissing)
+        return fingerprint == new RequestFingerprint(request.IdCount, request.CreateIfMissing)
             ? CreateReplayedResult(row, keyRecord)
             : CommandResult.FromStatus(CommandStatus.IdempotencyKeyReused) with
             {
-                KeyExpiresAtMs = expiresAtMs,
+                IdempotencyKeyExpiresAtMs = expiresAtMs,
             };
     }
 
     private static CommandResult CreateReplayedResult(in SequenceState row, IdempotencyRecord keyRecord)
     {
         var (request, first, expiresAtMs) = keyRecord.ReadFields();
-        return CreateSuccessResult(row.Step, first, request.Count, expiresAtMs) with { IsReplayedByKey = true };
+        return CreateSuccessResult(row.Step, first, request.IdCount, expiresAtMs) with
+        {
+            IsReplayedByIdempotencyKey = true,
+        };
     }
 
     private static CommandResult CreateSuccessResult(long step, long first, int count, long keyExpiresAtMs) =>
         new()
         {
             Status = CommandStatus.Ok,
-            FirstValue = first,
-            LastValue = ComputeLastId(step, first, count),
+            FirstIdOrOffset = first,
+            LastIdOrOffset = ComputeLastId(step, first, count),
             SequenceStep = step,
-            KeyExpiresAtMs = keyExpiresAtMs,
+            IdempotencyKeyExpiresAtMs = keyExpiresAtMs,
         };
 
     internal static CommandResult CreateSettingsResult(CommandStatus status, in SequenceState row) =>
@@ -464,8 +483,8 @@ public sealed partial class SequenceTable : IStateFeature
             Status = status,
             SequenceStart = row.Start,
             SequenceStep = row.Step,
-            LastValue = row.LastId,
-            KeyRetentionMs = row.KeyRetentionMs,
+            LastIdOrOffset = row.LastId,
+            IdempotencyKeyRetentionMs = row.IdempotencyKeyRetentionMs,
         };
 
     private static long ComputeLastId(long step, long first, int count) => first + ((count - 1) * step);
@@ -484,7 +503,7 @@ public sealed partial class SequenceTable : IStateFeature
     {
         var keys = sequence.GetOrCreateIdempotencyKeys();
         var expiresAtMs = Math.Max(
-            context.TimeMs + sequence.Row.KeyRetentionMs,
+            context.ClusterTimeMs + sequence.Row.IdempotencyKeyRetentionMs,
             keys.Count > 0 ? keys.LastExpiryMs : 0
         );
         _idempotencyKeys.Add(
@@ -496,7 +515,7 @@ public sealed partial class SequenceTable : IStateFeature
                 fingerprint,
                 first,
                 expiresAtMs,
-                context.OwnerId
+                context.OwnerUserId
             )
         );
         return expiresAtMs;
@@ -527,7 +546,7 @@ public sealed partial class SequenceTable : IStateFeature
         var sequence = new Sequence(row);
         _byName.Add(row.Name, sequence);
         _contentHash.Add(row);
-        _quotas.Charge(QuotaResource.Sequences, row.OwnerId, MemoryFootprint.ForSequence(row.Name.Length));
+        _quotas.Charge(QuotaResource.Sequences, row.OwnerUserId, MemoryFootprint.ForSequence(row.Name.Length));
         return sequence;
     }
 

@@ -33,9 +33,9 @@ internal sealed class SequenceTombstones
             return false;
         }
 
-        if (!_byOwner.TryGetValue(row.OwnerId, out var rows))
+        if (!_byOwner.TryGetValue(row.OwnerUserId, out var rows))
         {
-            rows = _byOwner[row.OwnerId] = [];
+            rows = _byOwner[row.OwnerUserId] = [];
         }
 
         _byName.Add(row.Name, rows.AddLast(row));
@@ -53,7 +53,7 @@ internal sealed class SequenceTombstones
             rows.Remove(node);
             if (rows.Count == 0)
             {
-                _byOwner.Remove(row.OwnerId);
+                _byOwner.Remove(row.OwnerUserId);
             }
         }
 
@@ -94,7 +94,7 @@ internal sealed class TombstonesSnapshotSection(TombstoneRow[] rows) : ISnapshot
 /// <summary>
 /// A name that was removed: at which position, and the id with which its sequence would have gone on.
 /// </summary>
-internal readonly record struct TombstoneRow(ulong RemovedAtPosition, string Name, long NextId, ulong OwnerId)
+internal readonly record struct TombstoneRow(ulong RemovedAtPosition, string Name, long NextId, ulong OwnerUserId)
     : IStateRecord
 {
     public void WriteTo(ByteWriter writer)
@@ -104,7 +104,7 @@ internal readonly record struct TombstoneRow(ulong RemovedAtPosition, string Nam
         writer.WriteByte((byte)Name.Length);
         Encoding.ASCII.GetBytes(Name, writer.AppendSpan(Name.Length));
         writer.WriteUInt64((ulong)NextId);
-        writer.WriteVarUInt64(OwnerId);
+        writer.WriteVarUInt64(OwnerUserId);
     }
 
     public static TombstoneRow Read(ref ByteReader reader)

@@ -5,11 +5,11 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>One message as it is kept. Its data shares the state's memory, which does not change.</summary>
-/// <param name="TimeMs">For people: the clock of the member that took it, in unix milliseconds.</param>
+/// <param name="PublishedAtMs">For people: the clock of the member that took it, in unix milliseconds.</param>
 /// <param name="IsSkipped">Whether replicas are to leave it out (PROMISES 21).</param>
 public readonly record struct StoredMessage(
     long Offset,
-    long TimeMs,
+    long PublishedAtMs,
     string ContentType,
     ReadOnlyMemory<byte> Data,
     bool IsSkipped
@@ -59,7 +59,7 @@ public readonly record struct StoredMessage(
     }
 
     /// <summary>Returns the user whose quota a message counts against, or 0.</summary>
-    internal static ulong ReadOwnerId(ReadOnlySpan<byte> record)
+    internal static ulong ReadOwnerUserId(ReadOnlySpan<byte> record)
     {
         var fields = CreateFieldReader(record);
         fields.ReadVarUInt64();

@@ -49,8 +49,10 @@ internal sealed class Topic(TopicRow row)
     public long LastOffset => Messages.NextOffset - 1;
 
     /// <summary>What it takes of the room of all topics, in bytes.</summary>
-    public long Bytes =>
-        Messages.Bytes + Checkpoints.Sum(static checkpoint => checkpoint.Bytes) + (PendingCheckpoint?.Bytes ?? 0);
+    public long SizeBytes =>
+        Messages.SizeBytes
+        + Checkpoints.Sum(static checkpoint => checkpoint.SizeBytes)
+        + (PendingCheckpoint?.SizeBytes ?? 0);
 
     /// <summary>Messages behind this one stay, whatever the limits say (PROMISES 20).</summary>
     public long MaxTrimmableOffset =>
@@ -67,8 +69,8 @@ internal sealed class Topic(TopicRow row)
 
 /// <summary>The stored cursor of a consumer.</summary>
 /// <param name="NextOffset">The offset that the consumer reads next.</param>
-/// <param name="OwnerId">The user whose quota the consumer counts against, or 0.</param>
-internal readonly record struct ConsumerState(long NextOffset, ulong OwnerId);
+/// <param name="OwnerUserId">The user whose quota the consumer counts against, or 0.</param>
+internal readonly record struct ConsumerState(long NextOffset, ulong OwnerUserId);
 
 /// <summary>
 /// A state of a user's, which stands for all messages up to <see cref="Offset"/>; 0 while its parts are coming.
@@ -76,14 +78,14 @@ internal readonly record struct ConsumerState(long NextOffset, ulong OwnerId);
 internal sealed record Checkpoint(ulong UploadId, long Offset)
 {
     /// <summary>What stands before the data of a part: kind, upload, number and owner.</summary>
-    public const int PartHeaderBytes = OwnerIdOffset + sizeof(ulong);
+    public const int PartHeaderBytes = OwnerUserIdOffset + sizeof(ulong);
 
-    private const int OwnerIdOffset = 1 + sizeof(ulong) + sizeof(uint);
+    private const int OwnerUserIdOffset = 1 + sizeof(ulong) + sizeof(uint);
 
     /// <summary>Its parts in their order, as records.</summary>
     public List<byte[]> PartRecords { get; init; } = [];
 
-    public long Bytes { get; private set; }
+    public long SizeBytes { get; private set; }
 
     /// <summary>The sum of the hashes of its parts.</summary>
     public ulong HashSum { get; private set; }
@@ -96,14 +98,14 @@ internal sealed record Checkpoint(ulong UploadId, long Offset)
     {
         var hash = ContentHash.Compute(record, seed);
         PartRecords.Add(record);
-        Bytes += record.Length;
+        SizeBytes += record.Length;
         HashSum += hash;
         return hash;
     }
 
     /// <summary>Returns the user whose quota a part counts against, or 0.</summary>
-    public static ulong ReadOwnerId(byte[] record) =>
-        BinaryPrimitives.ReadUInt64LittleEndian(record.AsSpan(OwnerIdOffset));
+    public static ulong ReadOwnerUserId(byte[] record) =>
+        BinaryPrimitives.ReadUInt64LittleEndian(record.AsSpan(OwnerUserIdOffset));
 
     public static byte[] CreatePartRecord(
         ByteWriter scratch,
@@ -134,7 +136,7 @@ internal readonly record struct TopicRow(
     ulong Id,
     long FirstOffset,
     TopicRetention Retention,
-    ulong OwnerId
+    ulong OwnerUserId
 ) : IStateRecord
 {
     public void WriteTo(ByteWriter writer)
@@ -148,7 +150,7 @@ internal readonly record struct TopicRow(
         writer.WriteUInt64((ulong)Retention.MaxBytes);
         writer.WriteUInt64((ulong)Retention.MaxAgeMs);
         writer.WriteBool(Retention.RequireCheckpoint);
-        writer.WriteVarUInt64(OwnerId);
+        writer.WriteVarUInt64(OwnerUserId);
     }
 
     public static TopicRow Read(ref ByteReader reader)

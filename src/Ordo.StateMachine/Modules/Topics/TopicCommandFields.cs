@@ -9,7 +9,7 @@ namespace Ordo.StateMachine;
 /// </summary>
 internal ref struct TopicCommandFields
 {
-    public ReadOnlySpan<byte> Name { get; private set; }
+    public ReadOnlySpan<byte> TopicName { get; private set; }
 
     /// <summary>Of a publication; empty when there is none.</summary>
     public ReadOnlySpan<byte> IdempotencyKey { get; private set; }
@@ -41,9 +41,9 @@ internal ref struct TopicCommandFields
     /// </summary>
     public static TopicCommandFields Read(CommandKind kind, scoped ref ByteReader reader)
     {
-        var request = new TopicCommandFields { Name = reader.ReadLengthPrefixedBytes() };
+        var request = new TopicCommandFields { TopicName = reader.ReadLengthPrefixedBytes() };
         var isValid =
-            SequenceName.IsValid(request.Name)
+            SequenceName.IsValid(request.TopicName)
             && kind switch
             {
                 CommandKind.Publish => request.ReadPublish(ref reader),
@@ -80,7 +80,7 @@ internal ref struct TopicCommandFields
 
     public readonly Command ToCommand(CommandKind kind)
     {
-        var name = Encoding.ASCII.GetString(Name);
+        var name = Encoding.ASCII.GetString(TopicName);
         return kind switch
         {
             CommandKind.Publish => new PublishCommand(
@@ -126,7 +126,7 @@ internal ref struct TopicCommandFields
     {
         CommandSpecificFlag = reader.ReadBool();
         IdempotencyKey = reader.ReadLengthPrefixedBytes();
-        CountOrPartIndex = reader.ReadBoundedInt32(TopicRules.MaxBatchSize);
+        CountOrPartIndex = reader.ReadBoundedInt32(TopicRules.MaxMessagesPerPublish);
         Payload = reader.ReadBytes(reader.Remaining);
         var messages = new ByteReader(Payload);
         for (var remaining = CountOrPartIndex; remaining > 0; remaining--)

@@ -9,33 +9,33 @@ namespace Ordo.StateMachine;
 public readonly record struct MessageContent(ReadOnlyMemory<byte> Data, string ContentType = "");
 
 /// <summary>A command on one topic.</summary>
-public abstract record TopicCommand(string Topic) : Command;
+public abstract record TopicCommand(string TopicName) : Command;
 
 /// <summary>
 /// Appends messages to a topic, all or none, one behind the other. With a key the same request is executed once.
 /// </summary>
 public sealed record PublishCommand(
-    string Topic,
+    string TopicName,
     IReadOnlyList<MessageContent> Messages,
     bool CreateIfMissing = true,
     string? IdempotencyKey = null
-) : TopicCommand(Topic)
+) : TopicCommand(TopicName)
 {
     internal override CommandKind Kind => CommandKind.Publish;
 
     public override string? Validate() =>
-        TopicRules.ValidateName(Topic)
+        TopicRules.ValidateName(TopicName)
         ?? (IdempotencyKey is null ? null : IdempotencyKeyRules.Validate(IdempotencyKey))
         ?? (
-            Messages.Count is >= 1 and <= TopicRules.MaxBatchSize
+            Messages.Count is >= 1 and <= TopicRules.MaxMessagesPerPublish
                 ? null
-                : $"Messages must be published 1 to {TopicRules.MaxBatchSize} at once, not {Messages.Count}."
+                : $"Messages must be published 1 to {TopicRules.MaxMessagesPerPublish} at once, not {Messages.Count}."
         )
         ?? ValidateMessages();
 
     internal override void WriteFields(ByteWriter writer)
     {
-        writer.WriteString(Topic);
+        writer.WriteString(TopicName);
         writer.WriteBool(CreateIfMissing);
         writer.WriteString(IdempotencyKey ?? "");
         writer.WriteVarUInt64((ulong)Messages.Count);
@@ -76,16 +76,16 @@ public sealed record PublishCommand(
 /// <summary>
 /// Creates a topic, the same again changing nothing; or, with <paramref name="IsUpdate"/>, gives one other limits.
 /// </summary>
-public sealed record SetTopicCommand(string Topic, TopicRetention Retention, bool IsUpdate = false)
-    : TopicCommand(Topic)
+public sealed record SetTopicCommand(string TopicName, TopicRetention Retention, bool IsUpdate = false)
+    : TopicCommand(TopicName)
 {
     internal override CommandKind Kind => CommandKind.SetTopic;
 
-    public override string? Validate() => TopicRules.ValidateName(Topic) ?? Retention.Validate();
+    public override string? Validate() => TopicRules.ValidateName(TopicName) ?? Retention.Validate();
 
     internal override void WriteFields(ByteWriter writer)
     {
-        writer.WriteString(Topic);
+        writer.WriteString(TopicName);
         writer.WriteBool(IsUpdate);
         writer.WriteVarUInt64((ulong)Retention.MaxMessages);
         writer.WriteVarUInt64((ulong)Retention.MaxBytes);
@@ -95,13 +95,13 @@ public sealed record SetTopicCommand(string Topic, TopicRetention Retention, boo
 }
 
 /// <summary>Removes a topic with all that belongs to it.</summary>
-public sealed record RemoveTopicCommand(string Topic) : TopicCommand(Topic)
+public sealed record RemoveTopicCommand(string TopicName) : TopicCommand(TopicName)
 {
     internal override CommandKind Kind => CommandKind.RemoveTopic;
 
-    public override string? Validate() => TopicRules.ValidateName(Topic);
+    public override string? Validate() => TopicRules.ValidateName(TopicName);
 
-    internal override void WriteFields(ByteWriter writer) => writer.WriteString(Topic);
+    internal override void WriteFields(ByteWriter writer) => writer.WriteString(TopicName);
 }
 
 /// <summary>Keeps the place of a reader under its name: the offset that it reads next; 0 forgets the reader.</summary>
@@ -110,24 +110,24 @@ public sealed record RemoveTopicCommand(string Topic) : TopicCommand(Topic)
 /// The topic that the offset is of, so that it does not count for a later one of its name; 0 for whichever has it.
 /// </param>
 public sealed record SetConsumerOffsetCommand(
-    string Topic,
-    string Consumer,
+    string TopicName,
+    string ConsumerName,
     long NextOffset,
     bool AllowRewind = false,
     ulong TopicId = 0
-) : TopicCommand(Topic)
+) : TopicCommand(TopicName)
 {
     internal override CommandKind Kind => CommandKind.SetConsumerOffset;
 
     public override string? Validate() =>
-        TopicRules.ValidateName(Topic)
-        ?? TopicRules.ValidateConsumerName(Consumer)
+        TopicRules.ValidateName(TopicName)
+        ?? TopicRules.ValidateConsumerName(ConsumerName)
         ?? (NextOffset == 0 ? null : TopicRules.ValidateOffset(NextOffset));
 
     internal override void WriteFields(ByteWriter writer)
     {
-        writer.WriteString(Topic);
-        writer.WriteString(Consumer);
+        writer.WriteString(TopicName);
+        writer.WriteString(ConsumerName);
         writer.WriteVarUInt64((ulong)NextOffset);
         writer.WriteBool(AllowRewind);
         writer.WriteVarUInt64(TopicId);
@@ -136,30 +136,30 @@ public sealed record SetConsumerOffsetCommand(
 
 /// <summary>Lets replicas go on behind a message that they cannot apply (PROMISES 21).</summary>
 /// <param name="TopicId">The topic that the offset is of; 0 for whichever has the name.</param>
-public sealed record SkipMessageCommand(string Topic, long Offset, ulong TopicId = 0) : TopicCommand(Topic)
+public sealed record SkipMessageCommand(string TopicName, long Offset, ulong TopicId = 0) : TopicCommand(TopicName)
 {
     internal override CommandKind Kind => CommandKind.SkipMessage;
 
-    public override string? Validate() => TopicRules.ValidateName(Topic) ?? TopicRules.ValidateOffset(Offset);
+    public override string? Validate() => TopicRules.ValidateName(TopicName) ?? TopicRules.ValidateOffset(Offset);
 
     internal override void WriteFields(ByteWriter writer)
     {
-        writer.WriteString(Topic);
+        writer.WriteString(TopicName);
         writer.WriteVarUInt64((ulong)Offset);
         writer.WriteVarUInt64(TopicId);
     }
 }
 
 /// <summary>Brings one part of a checkpoint; part 0 begins a new one, in place of one that was not sealed.</summary>
-public sealed record CheckpointPartCommand(string Topic, ulong UploadId, int PartIndex, ReadOnlyMemory<byte> Data)
-    : TopicCommand(Topic)
+public sealed record CheckpointPartCommand(string TopicName, ulong UploadId, int PartIndex, ReadOnlyMemory<byte> Data)
+    : TopicCommand(TopicName)
 {
     internal override CommandKind Kind => CommandKind.CheckpointPart;
 
     public override long PayloadBytes => Data.Length;
 
     public override string? Validate() =>
-        TopicRules.ValidateName(Topic)
+        TopicRules.ValidateName(TopicName)
         ?? (
             PartIndex >= 0 && Data.Length <= TopicRules.MaxCheckpointPartBytes
                 ? null
@@ -168,7 +168,7 @@ public sealed record CheckpointPartCommand(string Topic, ulong UploadId, int Par
 
     internal override void WriteFields(ByteWriter writer)
     {
-        writer.WriteString(Topic);
+        writer.WriteString(TopicName);
         writer.WriteUInt64(UploadId);
         writer.WriteVarUInt64((ulong)PartIndex);
         writer.WriteLengthPrefixedBytes(Data.Span);
@@ -179,19 +179,24 @@ public sealed record CheckpointPartCommand(string Topic, ulong UploadId, int Par
 /// Makes the parts that came a checkpoint: a state that stands for all messages up to an offset (PROMISES 20).
 /// </summary>
 /// <param name="TopicId">The ID of the topic that the state was built from, or 0 for whichever topic has the name.</param>
-public sealed record SealCheckpointCommand(string Topic, ulong UploadId, int PartCount, long Offset, ulong TopicId = 0)
-    : TopicCommand(Topic)
+public sealed record SealCheckpointCommand(
+    string TopicName,
+    ulong UploadId,
+    int PartCount,
+    long Offset,
+    ulong TopicId = 0
+) : TopicCommand(TopicName)
 {
     internal override CommandKind Kind => CommandKind.SealCheckpoint;
 
     public override string? Validate() =>
-        TopicRules.ValidateName(Topic)
+        TopicRules.ValidateName(TopicName)
         ?? (PartCount >= 1 ? null : "A checkpoint must have a part.")
         ?? TopicRules.ValidateOffset(Offset);
 
     internal override void WriteFields(ByteWriter writer)
     {
-        writer.WriteString(Topic);
+        writer.WriteString(TopicName);
         writer.WriteUInt64(UploadId);
         writer.WriteVarUInt64((ulong)PartCount);
         writer.WriteVarUInt64((ulong)Offset);

@@ -7,7 +7,7 @@ namespace Ordo.StateMachine;
 /// <param name="Id">New when a topic of the same name is created again.</param>
 /// <param name="FirstOffset">The offset of the first message that is kept; one behind the last when there is none.</param>
 /// <param name="LastOffset">The offset given last; 0 when none was.</param>
-/// <param name="Bytes">What it takes of the room of all topics.</param>
+/// <param name="SizeBytes">What it takes of the room of all topics.</param>
 /// <param name="CheckpointOffset">
 /// The offset up to which the newest checkpoint stands for all messages; 0 when there is none.
 /// </param>
@@ -16,10 +16,10 @@ public sealed record TopicDescription(
     ulong Id,
     long FirstOffset,
     long LastOffset,
-    long Bytes,
+    long SizeBytes,
     TopicRetention Retention,
     long CheckpointOffset,
-    IReadOnlyDictionary<string, long> Consumers
+    IReadOnlyDictionary<string, long> NextOffsetByConsumer
 );
 
 /// <summary>Where a reader goes on (PROMISES 19).</summary>
@@ -43,7 +43,7 @@ public sealed record TopicPage(TopicPageKind Kind, ulong TopicId, IReadOnlyList<
     public long CheckpointOffset { get; init; }
 
     /// <summary>When the history is gone: what is wrong with the cursor.</summary>
-    public CursorError Error { get; init; }
+    public CursorError CursorError { get; init; }
 }
 
 /// <summary>Why a read cannot continue at a cursor.</summary>
@@ -73,7 +73,7 @@ public enum TopicPageKind
     /// <summary>There is no such topic.</summary>
     TopicNotFound,
 
-    /// <summary>The read cannot continue at this cursor. <see cref="TopicPage.Error"/> says why.</summary>
+    /// <summary>The read cannot continue at this cursor. <see cref="TopicPage.CursorError"/> says why.</summary>
     OffsetOutOfRange,
 }
 

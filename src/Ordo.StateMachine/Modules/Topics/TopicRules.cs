@@ -11,7 +11,7 @@ public static class TopicRules
     public const int MaxMessageBytes = 1_000_000;
 
     /// <summary>The most messages that are published at once.</summary>
-    public const int MaxBatchSize = 1000;
+    public const int MaxMessagesPerPublish = 1000;
 
     /// <summary>The longest checkpoint, in bytes.</summary>
     public const int MaxCheckpointBytes = 64 * 1024 * 1024;

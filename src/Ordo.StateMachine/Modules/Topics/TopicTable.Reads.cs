@@ -41,7 +41,7 @@ public sealed partial class TopicTable
             {
                 NextCursor = new TopicCursor(topic.Row.Id, Math.Max(checkpoint + 1, log.FirstOffset)),
                 CheckpointOffset = checkpoint,
-                Error = error,
+                CursorError = error,
             };
         }
 
@@ -99,7 +99,7 @@ public sealed partial class TopicTable
             topic.Row.Id,
             topic.Messages.FirstOffset,
             topic.LastOffset,
-            topic.Bytes,
+            topic.SizeBytes,
             topic.Row.Retention,
             topic.Checkpoints.Count > 0 ? topic.Checkpoints[^1].Offset : 0,
             new SortedDictionary<string, long>(
@@ -114,7 +114,7 @@ public sealed partial class TopicTable
         Span<byte> bytes = stackalloc byte[IdempotencyKeyRules.MaxLength];
         if (
             command is not PublishCommand { IdempotencyKey: { } key } publish
-            || !_topics.TryGet(publish.Topic, out var topic)
+            || !_topics.TryGet(publish.TopicName, out var topic)
             || topic.IdempotencyKeys is not { } keys
             || !keys.TryFind(bytes[..Encoding.ASCII.GetBytes(key, bytes)], timeMs, out var keyRecord)
             || keyRecord.ReadFields().Request.PackedValue != digest
@@ -123,7 +123,7 @@ public sealed partial class TopicTable
             return false;
         }
 
-        result = CreateReplayedResult(keyRecord, publish.Messages.Count) with { IsReplayedByKey = false };
+        result = CreateReplayedResult(keyRecord, publish.Messages.Count) with { IsReplayedByIdempotencyKey = false };
         return true;
     }
 
@@ -194,7 +194,7 @@ public sealed partial class TopicTable
 
         AddToContentHash(topic, ContentHash.Compute(record, topic.HashSeed));
         topic.Messages.Add(record);
-        ChargeMessageQuota(topic, StoredMessage.ReadOwnerId(record), record.Length);
+        ChargeMessageQuota(topic, StoredMessage.ReadOwnerUserId(record), record.Length);
         if (isFirst)
         {
             UpdateTrimSchedule(topic);

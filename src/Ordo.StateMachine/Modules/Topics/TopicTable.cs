@@ -17,14 +17,14 @@ public sealed partial class TopicTable : IStateFeature
     private const int CheckpointQuotaOveragePercent = 25;
 
     private readonly NameIndex<Topic> _topics = new();
-    private readonly SortedSet<ExpiryEntry> _expiryQueue = []; // Topics whose first message goes by its age, the next one first.
-    private readonly SortedSet<string> _trimmableTopics = new(StringComparer.Ordinal); // Topics whose first message may go to make room.
+    private readonly SortedSet<ExpiryEntry> _messageExpiryQueue = []; // Topics whose first message goes by its age, the next one first.
+    private readonly SortedSet<string> _trimmableTopicNames = new(StringComparer.Ordinal); // Topics whose first message may go to make room.
     private readonly ByteWriter _scratch = new();
     private readonly ContentHash _contentHash;
     private readonly StateLimits _limits;
     private readonly QuotaTable _quotas;
     private readonly IdempotencyKeyStore _idempotencyKeys;
-    private readonly HashSet<string> _changedTopics;
+    private readonly HashSet<string> _changedTopicNames;
 
     internal TopicTable(
         ContentHash contentHash,
@@ -33,7 +33,7 @@ public sealed partial class TopicTable : IStateFeature
         IdempotencyKeyStore keys,
         HashSet<string> changedTopics
     ) =>
-        (_contentHash, _limits, _quotas, _idempotencyKeys, _changedTopics) = (
+        (_contentHash, _limits, _quotas, _idempotencyKeys, _changedTopicNames) = (
             contentHash,
             limits,
             quotas,
@@ -44,17 +44,17 @@ public sealed partial class TopicTable : IStateFeature
     public int Count => _topics.Count;
 
     /// <summary>What all topics take, in bytes.</summary>
-    public long Bytes => _quotas.GetUsage(QuotaResource.Messages).Bytes;
+    public long TotalSizeBytes => _quotas.GetUsage(QuotaResource.Messages).Bytes;
 
     void IStateFeature.RemoveExpired(long timeMs)
     {
         for (
             var remaining = _limits.MaxMessagesExpiredPerCommand;
-            remaining > 0 && _expiryQueue.Count > 0 && _expiryQueue.Min.TimeMs <= timeMs;
+            remaining > 0 && _messageExpiryQueue.Count > 0 && _messageExpiryQueue.Min.ExpiresAtMs <= timeMs;
             remaining--
         )
         {
-            _topics.TryGet(_expiryQueue.Min.Name, out var topic);
+            _topics.TryGet(_messageExpiryQueue.Min.Name, out var topic);
             TrimMessages(topic!, 1);
         }
     }
@@ -75,7 +75,10 @@ public sealed partial class TopicTable : IStateFeature
             return CreateOrUpdate(request, wallClockMs, context);
         }
 
-        if (_topics.Find(request.Name) is not { } topic || (request.TopicId != 0 && request.TopicId != topic.Row.Id))
+        if (
+            _topics.Find(request.TopicName) is not { } topic
+            || (request.TopicId != 0 && request.TopicId != topic.Row.Id)
+        )
         {
             return CommandResult.FromStatus(CommandStatus.NotFound);
         }
@@ -86,7 +89,7 @@ public sealed partial class TopicTable : IStateFeature
             CommandKind.SetConsumerOffset => SetConsumerOffset(topic, request, context),
             CommandKind.SkipMessage => CommandResult.FromStatus(SkipMessage(topic, request.Offset)),
             CommandKind.CheckpointPart => AddCheckpointPart(topic, request, context),
-            _ => CommandResult.FromStatus(SealCheckpoint(topic, request, context.TimeMs)),
+            _ => CommandResult.FromStatus(SealCheckpoint(topic, request, context.ClusterTimeMs)),
         };
     }
 
@@ -106,18 +109,18 @@ public sealed partial class TopicTable : IStateFeature
     /// <summary>Appends messages, or tells what the key got before. Refusals come first.</summary>
     private CommandResult Publish(in TopicCommandFields request, ulong digest, long wallClockMs, CommandContext context)
     {
-        var topic = _topics.Find(request.Name);
+        var topic = _topics.Find(request.TopicName);
         if (
             topic?.IdempotencyKeys is { } keys
             && !request.IdempotencyKey.IsEmpty
-            && keys.TryFind(request.IdempotencyKey, context.TimeMs, out var keyRecord)
+            && keys.TryFind(request.IdempotencyKey, context.ClusterTimeMs, out var keyRecord)
         )
         {
             return keyRecord.ReadFields().Request.PackedValue == digest
                 ? CreateReplayedResult(keyRecord, request.CountOrPartIndex)
                 : CommandResult.FromStatus(CommandStatus.IdempotencyKeyReused) with
                 {
-                    KeyExpiresAtMs = keyRecord.ExpiresAtMs,
+                    IdempotencyKeyExpiresAtMs = keyRecord.ExpiresAtMs,
                 };
         }
 
@@ -127,17 +130,17 @@ public sealed partial class TopicTable : IStateFeature
         }
 
         var quotaResult = _idempotencyKeys.CheckQuota(request.IdempotencyKey, context)
-            ?? (topic is null ? CheckTopicQuota(request.Name.Length, context) : null)
+            ?? (topic is null ? CheckTopicQuota(request.TopicName.Length, context) : null)
             ?? ReserveQuotaForMessages(topic, request, context);
         if (quotaResult is { } rejection)
         {
             return rejection;
         }
 
-        topic ??= AddNewTopic(Encoding.ASCII.GetString(request.Name), retention: default, wallClockMs, context);
+        topic ??= AddNewTopic(Encoding.ASCII.GetString(request.TopicName), retention: default, wallClockMs, context);
         var first = topic.Messages.NextOffset;
         AppendMessages(topic, request, wallClockMs, context);
-        var excess = ComputeRetentionExcess(topic, 0, 0, context.TimeMs).Messages;
+        var excess = ComputeRetentionExcess(topic, 0, 0, context.ClusterTimeMs).Messages;
         if (excess > 0 || topic.Messages.Count == request.CountOrPartIndex)
         {
             TrimMessages(topic, excess); // Otherwise the first message is the one that it was.
@@ -146,10 +149,10 @@ public sealed partial class TopicTable : IStateFeature
         return new CommandResult
         {
             Status = CommandStatus.Ok,
-            FirstValue = first,
-            LastValue = topic.LastOffset,
+            FirstIdOrOffset = first,
+            LastIdOrOffset = topic.LastOffset,
             SequenceStep = 1,
-            KeyExpiresAtMs = StoreIdempotencyKey(topic, request.IdempotencyKey, digest, first, context),
+            IdempotencyKeyExpiresAtMs = StoreIdempotencyKey(topic, request.IdempotencyKey, digest, first, context),
         };
     }
 
@@ -159,7 +162,7 @@ public sealed partial class TopicTable : IStateFeature
     private void AppendMessages(Topic topic, in TopicCommandFields request, long wallClockMs, CommandContext context)
     {
         var reader = new ByteReader(request.Payload);
-        var bytesBefore = topic.Messages.Bytes;
+        var bytesBefore = topic.Messages.SizeBytes;
         for (var remaining = request.CountOrPartIndex; remaining > 0; remaining--)
         {
             TopicCommandFields.ReadMessage(ref reader, out var type, out var data);
@@ -168,8 +171,8 @@ public sealed partial class TopicTable : IStateFeature
                 _scratch,
                 topic.Messages.NextOffset,
                 wallClockMs,
-                context.TimeMs,
-                context.OwnerId,
+                context.ClusterTimeMs,
+                context.OwnerUserId,
                 type,
                 data
             );
@@ -177,8 +180,8 @@ public sealed partial class TopicTable : IStateFeature
             topic.Messages.Add(_scratch.WrittenSpan);
         }
 
-        ChargeMessageQuota(topic, context.OwnerId, topic.Messages.Bytes - bytesBefore);
-        _changedTopics.Add(topic.Row.Name);
+        ChargeMessageQuota(topic, context.OwnerUserId, topic.Messages.SizeBytes - bytesBefore);
+        _changedTopicNames.Add(topic.Row.Name);
     }
 
     /// <summary>
@@ -186,13 +189,13 @@ public sealed partial class TopicTable : IStateFeature
     /// </summary>
     private CommandResult CreateOrUpdate(in TopicCommandFields request, long wallClockMs, CommandContext context)
     {
-        var name = Encoding.ASCII.GetString(request.Name);
+        var name = Encoding.ASCII.GetString(request.TopicName);
         if (request.CommandSpecificFlag && !context.IsAdminOf(name))
         {
             return CommandResult.FromStatus(CommandStatus.Forbidden);
         }
 
-        if (_topics.Find(request.Name) is not { } topic)
+        if (_topics.Find(request.TopicName) is not { } topic)
         {
             return request.CommandSpecificFlag
                 ? CommandResult.FromStatus(CommandStatus.NotFound)
@@ -210,7 +213,7 @@ public sealed partial class TopicTable : IStateFeature
         }
 
         _contentHash.Replace(ref topic.Row, topic.Row with { Retention = request.Retention });
-        TrimMessages(topic, ComputeRetentionExcess(topic, 0, 0, context.TimeMs).Messages);
+        TrimMessages(topic, ComputeRetentionExcess(topic, 0, 0, context.ClusterTimeMs).Messages);
         return CommandResult.FromStatus(CommandStatus.Ok) with { AlreadyExisted = true };
     }
 
@@ -241,7 +244,7 @@ public sealed partial class TopicTable : IStateFeature
 
         _contentHash.Remove(topic.Row);
         _contentHash.Remove(topic.HashSum);
-        _quotas.Refund(QuotaResource.Topics, topic.Row.OwnerId, MemoryFootprint.ForTopic(topic.Row.Name.Length));
+        _quotas.Refund(QuotaResource.Topics, topic.Row.OwnerUserId, MemoryFootprint.ForTopic(topic.Row.Name.Length));
         foreach (var checkpoint in topic.Checkpoints.Append(topic.PendingCheckpoint).OfType<Checkpoint>())
         {
             RefundCheckpointQuota(topic, checkpoint);
@@ -254,17 +257,17 @@ public sealed partial class TopicTable : IStateFeature
 
         foreach (var (name, consumer) in topic.Consumers)
         {
-            _quotas.Refund(QuotaResource.Consumers, consumer.OwnerId, MemoryFootprint.ForConsumer(name.Length));
+            _quotas.Refund(QuotaResource.Consumers, consumer.OwnerUserId, MemoryFootprint.ForConsumer(name.Length));
         }
 
-        _trimmableTopics.Remove(topic.Row.Name);
+        _trimmableTopicNames.Remove(topic.Row.Name);
         if (topic.NextMessageExpiry is { } expiry)
         {
-            _expiryQueue.Remove(expiry);
+            _messageExpiryQueue.Remove(expiry);
         }
 
         _topics.Remove(topic.Row.Name);
-        _changedTopics.Add(topic.Row.Name);
+        _changedTopicNames.Add(topic.Row.Name);
         return CommandStatus.Ok;
     }
 
@@ -292,7 +295,7 @@ public sealed partial class TopicTable : IStateFeature
                 return rejection;
             }
 
-            AddConsumer(topic, name, new ConsumerState(request.Offset, context.OwnerId));
+            AddConsumer(topic, name, new ConsumerState(request.Offset, context.OwnerUserId));
             return CommandResult.FromStatus(CommandStatus.Ok);
         }
 
@@ -303,7 +306,7 @@ public sealed partial class TopicTable : IStateFeature
 
         topic.Consumers.Remove(name);
         RemoveFromContentHash(topic, ComputeRecordHash(topic, name, consumer));
-        _quotas.Refund(QuotaResource.Consumers, consumer.OwnerId, MemoryFootprint.ForConsumer(name.Length));
+        _quotas.Refund(QuotaResource.Consumers, consumer.OwnerUserId, MemoryFootprint.ForConsumer(name.Length));
         if (request.Offset > 0)
         {
             AddConsumer(topic, name, consumer with { NextOffset = request.Offset });
@@ -316,7 +319,7 @@ public sealed partial class TopicTable : IStateFeature
     {
         topic.Consumers.Add(name, consumer);
         AddToContentHash(topic, ComputeRecordHash(topic, name, consumer));
-        _quotas.Charge(QuotaResource.Consumers, consumer.OwnerId, MemoryFootprint.ForConsumer(name.Length));
+        _quotas.Charge(QuotaResource.Consumers, consumer.OwnerUserId, MemoryFootprint.ForConsumer(name.Length));
     }
 
     private CommandStatus SkipMessage(Topic topic, long offset)
@@ -334,7 +337,7 @@ public sealed partial class TopicTable : IStateFeature
         if (topic.SkippedOffsets.Add(offset))
         {
             AddToContentHash(topic, ComputeRecordHash(topic, offset));
-            _changedTopics.Add(topic.Row.Name);
+            _changedTopicNames.Add(topic.Row.Name);
         }
 
         return CommandStatus.Ok;
@@ -355,7 +358,7 @@ public sealed partial class TopicTable : IStateFeature
         }
 
         long bytes = Checkpoint.PartHeaderBytes + request.Payload.Length;
-        if ((pendingUpload?.Bytes ?? 0) + bytes > TopicRules.MaxCheckpointBytes + TopicRules.MaxCheckpointPartBytes)
+        if ((pendingUpload?.SizeBytes ?? 0) + bytes > TopicRules.MaxCheckpointBytes + TopicRules.MaxCheckpointPartBytes)
         {
             return CommandResult.FromStatus(CommandStatus.MessageQuotaExceeded);
         }
@@ -364,7 +367,7 @@ public sealed partial class TopicTable : IStateFeature
             _quotas.CheckQuota(
                 QuotaResource.Topics,
                 context.User,
-                MemoryFootprint.CheckpointPart,
+                MemoryFootprint.PerCheckpointPart,
                 CheckpointQuotaOveragePercent
             ) is
             { } tooManyParts
@@ -377,7 +380,7 @@ public sealed partial class TopicTable : IStateFeature
         {
             // Part 0 replaces the unfinished upload, which frees the parts that this user sent.
             bytes -= abandoned
-                .PartRecords.Where(part => Checkpoint.ReadOwnerId(part) == context.OwnerId)
+                .PartRecords.Where(part => Checkpoint.ReadOwnerUserId(part) == context.OwnerUserId)
                 .Sum(part => part.Length);
         }
 
@@ -405,7 +408,7 @@ public sealed partial class TopicTable : IStateFeature
             _scratch,
             request.UploadId,
             request.CountOrPartIndex,
-            context.OwnerId,
+            context.OwnerUserId,
             request.Payload
         );
         AddCheckpointPart(topic, request.UploadId, record);
@@ -416,8 +419,8 @@ public sealed partial class TopicTable : IStateFeature
     {
         topic.PendingCheckpoint ??= new Checkpoint(uploadId, Offset: 0);
         AddToContentHash(topic, topic.PendingCheckpoint.AddPart(record, topic.HashSeed));
-        ChargeMessageQuota(topic, Checkpoint.ReadOwnerId(record), record.Length);
-        _quotas.Charge(QuotaResource.Topics, Checkpoint.ReadOwnerId(record), MemoryFootprint.CheckpointPart);
+        ChargeMessageQuota(topic, Checkpoint.ReadOwnerUserId(record), record.Length);
+        _quotas.Charge(QuotaResource.Topics, Checkpoint.ReadOwnerUserId(record), MemoryFootprint.PerCheckpointPart);
     }
 
     private CommandStatus SealCheckpoint(Topic topic, in TopicCommandFields request, long timeMs)
@@ -481,7 +484,7 @@ public sealed partial class TopicTable : IStateFeature
     /// <summary>
     /// How many of the first messages the topic's limits let go when so much is added; the newest one stays.
     /// </summary>
-    private static (int Messages, long Bytes) ComputeRetentionExcess(
+    private static (int Messages, long TotalSizeBytes) ComputeRetentionExcess(
         Topic topic,
         int added,
         long addedBytes,
@@ -503,7 +506,7 @@ public sealed partial class TopicTable : IStateFeature
                 remaining > 1
                 && (
                     (retention.MaxMessages > 0 && remaining > retention.MaxMessages)
-                    || (retention.MaxBytes > 0 && log.Bytes - bytes + addedBytes > retention.MaxBytes)
+                    || (retention.MaxBytes > 0 && log.SizeBytes - bytes + addedBytes > retention.MaxBytes)
                 );
             if (
                 !exceedsRetention
@@ -534,7 +537,7 @@ public sealed partial class TopicTable : IStateFeature
             topic,
             request.CountOrPartIndex,
             request.Payload.Length,
-            context.TimeMs
+            context.ClusterTimeMs
         );
         if (topic.Checkpoints.Count > 0)
         {
@@ -543,7 +546,7 @@ public sealed partial class TopicTable : IStateFeature
         }
 
         // Trimming another user's messages frees the cluster's quota, but not this user's share.
-        var ownBytes = bytes - CountBytesOwnedBy(context.OwnerId, topic, excess);
+        var ownBytes = bytes - CountBytesOwnedBy(context.OwnerUserId, topic, excess);
         if (
             _quotas.CheckUserQuota(QuotaResource.Messages, context.User, MemoryFootprint.ForMessages(ownBytes)) is
             { } rejection
@@ -562,7 +565,7 @@ public sealed partial class TopicTable : IStateFeature
         for (var offset = topic.Messages.FirstOffset; offset < topic.Messages.FirstOffset + messageCount; offset++)
         {
             var record = topic.Messages[offset].Span;
-            bytes += StoredMessage.ReadOwnerId(record) == owner ? record.Length : 0;
+            bytes += StoredMessage.ReadOwnerUserId(record) == owner ? record.Length : 0;
         }
 
         return bytes;
@@ -580,17 +583,20 @@ public sealed partial class TopicTable : IStateFeature
                 is { } rejection
         )
         {
-            var isTrimmable = topic is not null && _trimmableTopics.Contains(topic.Row.Name);
+            var isTrimmable = topic is not null && _trimmableTopicNames.Contains(topic.Row.Name);
             if (
                 isTrimmable
-                && (!rejection.IsUserQuotaExceeded || CountBytesOwnedBy(context.OwnerId, topic!, messageCount: 1) > 0)
+                && (
+                    !rejection.IsUserQuotaExceeded
+                    || CountBytesOwnedBy(context.OwnerUserId, topic!, messageCount: 1) > 0
+                )
             )
             {
                 TrimMessages(topic!, 1);
             }
             else if (
                 !rejection.IsUserQuotaExceeded
-                && _trimmableTopics.Min is { } name
+                && _trimmableTopicNames.Min is { } name
                 && _topics.TryGet(name, out var other)
             )
             {
@@ -619,8 +625,8 @@ public sealed partial class TopicTable : IStateFeature
     {
         foreach (var part in checkpoint.PartRecords)
         {
-            ChargeMessageQuota(topic, Checkpoint.ReadOwnerId(part), -part.Length);
-            _quotas.Refund(QuotaResource.Topics, Checkpoint.ReadOwnerId(part), MemoryFootprint.CheckpointPart);
+            ChargeMessageQuota(topic, Checkpoint.ReadOwnerUserId(part), -part.Length);
+            _quotas.Refund(QuotaResource.Topics, Checkpoint.ReadOwnerUserId(part), MemoryFootprint.PerCheckpointPart);
         }
     }
 
@@ -631,7 +637,7 @@ public sealed partial class TopicTable : IStateFeature
         {
             var record = log[log.FirstOffset].Span;
             RemoveFromContentHash(topic, ContentHash.Compute(record, topic.HashSeed));
-            ChargeMessageQuota(topic, StoredMessage.ReadOwnerId(record), -record.Length);
+            ChargeMessageQuota(topic, StoredMessage.ReadOwnerUserId(record), -record.Length);
             if (topic.SkippedOffsets.Remove(log.FirstOffset))
             {
                 RemoveFromContentHash(topic, ComputeRecordHash(topic, log.FirstOffset));
@@ -657,8 +663,8 @@ public sealed partial class TopicTable : IStateFeature
         var canTrim = log.Count > 0 && log.FirstOffset <= topic.MaxTrimmableOffset;
         _ =
             canTrim && topic.Checkpoints.Count > 0
-                ? _trimmableTopics.Add(topic.Row.Name)
-                : _trimmableTopics.Remove(topic.Row.Name);
+                ? _trimmableTopicNames.Add(topic.Row.Name)
+                : _trimmableTopicNames.Remove(topic.Row.Name);
         ExpiryEntry? expiry =
             canTrim && maxAgeMs > 0
                 ? new ExpiryEntry(StoredMessage.ReadClusterTimeMs(log[log.FirstOffset].Span) + maxAgeMs, topic.Row.Name)
@@ -670,12 +676,12 @@ public sealed partial class TopicTable : IStateFeature
 
         if (topic.NextMessageExpiry is { } previous)
         {
-            _expiryQueue.Remove(previous);
+            _messageExpiryQueue.Remove(previous);
         }
 
         if (expiry is { } next)
         {
-            _expiryQueue.Add(next);
+            _messageExpiryQueue.Add(next);
         }
 
         topic.NextMessageExpiry = expiry;
@@ -688,7 +694,7 @@ public sealed partial class TopicTable : IStateFeature
                 TopicIds.Create(context.Position, wallClockMs),
                 FirstOffset: 1,
                 retention,
-                context.OwnerId
+                context.OwnerUserId
             )
         );
 
@@ -697,9 +703,9 @@ public sealed partial class TopicTable : IStateFeature
         var topic = new Topic(row);
         _topics.Add(row.Name, topic);
         _contentHash.Add(row);
-        _quotas.Charge(QuotaResource.Topics, row.OwnerId, MemoryFootprint.ForTopic(row.Name.Length));
+        _quotas.Charge(QuotaResource.Topics, row.OwnerUserId, MemoryFootprint.ForTopic(row.Name.Length));
         topic.Messages.SetFirstOffset(row.FirstOffset);
-        _changedTopics.Add(row.Name);
+        _changedTopicNames.Add(row.Name);
         return topic;
     }
 
@@ -729,7 +735,7 @@ public sealed partial class TopicTable : IStateFeature
             return 0;
         }
 
-        var expiresAtMs = context.TimeMs + IdempotencyKeyRules.DefaultRetentionMs;
+        var expiresAtMs = context.ClusterTimeMs + IdempotencyKeyRules.DefaultRetentionMs;
         _idempotencyKeys.Add(
             topic.GetOrCreateIdempotencyKeys(),
             IdempotencyRecord.Create(
@@ -739,7 +745,7 @@ public sealed partial class TopicTable : IStateFeature
                 new RequestFingerprint(digest),
                 first,
                 expiresAtMs,
-                context.OwnerId
+                context.OwnerUserId
             )
         );
         return expiresAtMs;
@@ -751,11 +757,11 @@ public sealed partial class TopicTable : IStateFeature
         return new CommandResult
         {
             Status = CommandStatus.Ok,
-            FirstValue = first,
-            LastValue = first + count - 1,
+            FirstIdOrOffset = first,
+            LastIdOrOffset = first + count - 1,
             SequenceStep = 1,
-            KeyExpiresAtMs = expiresAtMs,
-            IsReplayedByKey = true,
+            IdempotencyKeyExpiresAtMs = expiresAtMs,
+            IsReplayedByIdempotencyKey = true,
         };
     }
 

@@ -44,7 +44,7 @@ internal sealed class TopicsSnapshotSection(List<TopicsSnapshotSection.TopicSnap
         writer.WriteByte((byte)RecordKind.Consumer);
         writer.WriteString(name);
         writer.WriteUInt64((ulong)consumer.NextOffset);
-        writer.WriteVarUInt64(consumer.OwnerId);
+        writer.WriteVarUInt64(consumer.OwnerUserId);
     }
 
     public static void WriteSkippedOffset(ByteWriter writer, long offset)

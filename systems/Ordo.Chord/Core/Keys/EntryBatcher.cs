@@ -12,7 +12,10 @@ internal static class EntryBatcher
         {
             if (
                 batch.Count > 0
-                && (batch.Count == RangeSync.MaxEntriesPerMessage || bytes + entry.Size > RangeSync.MaxBytesPerMessage)
+                && (
+                    batch.Count == RangeSync.MaxEntriesPerMessage
+                    || bytes + entry.SizeInBytes > RangeSync.MaxBytesPerMessage
+                )
             )
             {
                 yield return batch;
@@ -21,7 +24,7 @@ internal static class EntryBatcher
             }
 
             batch.Add(entry);
-            bytes += entry.Size;
+            bytes += entry.SizeInBytes;
         }
 
         if (batch.Count > 0)

@@ -47,7 +47,7 @@ internal sealed class KeyStore(TimeSpan tombstoneRetention)
         }
 
         _entries.Add(entry);
-        SizeInBytes += entry.Size;
+        SizeInBytes += entry.SizeInBytes;
         LiveKeyCount += entry.IsTombstone ? 0 : 1;
         if (entry.IsTombstone)
         {
@@ -64,7 +64,7 @@ internal sealed class KeyStore(TimeSpan tombstoneRetention)
     {
         if (_entries.Remove(entry))
         {
-            SizeInBytes -= entry.Size;
+            SizeInBytes -= entry.SizeInBytes;
             LiveKeyCount -= entry.IsTombstone ? 0 : 1;
             _tombstoneCreationTimes.Remove(entry.Name);
         }
@@ -115,7 +115,7 @@ internal sealed class KeyStore(TimeSpan tombstoneRetention)
     /// <summary>The entries on a way round the ring, in its order. The store must not change meanwhile.</summary>
     /// <param name="from">Where the way begins, excluded.</param>
     /// <param name="to">Where it ends, included; the whole ring when it is where the way begins.</param>
-    public IEnumerable<StoreEntry> GetRange(RingId from, RingId to) =>
+    public IEnumerable<StoreEntry> GetEntriesInRange(RingId from, RingId to) =>
         EnumerateCircularRange(
             new EntryName(from, MaxKeySentinel),
             new EntryName(to, MaxKeySentinel),
@@ -123,7 +123,7 @@ internal sealed class KeyStore(TimeSpan tombstoneRetention)
         );
 
     /// <summary>The entries on a way round the ring that come after one of them.</summary>
-    public IEnumerable<StoreEntry> GetRangeAfter(EntryName after, RingId to)
+    public IEnumerable<StoreEntry> GetEntriesAfter(EntryName after, RingId to)
     {
         var end = new EntryName(to, MaxKeySentinel);
         return EnumerateCircularRange(after, end, wraps: EntryNameComparer.Compare(end, after) < 0);
@@ -133,7 +133,7 @@ internal sealed class KeyStore(TimeSpan tombstoneRetention)
     public long CountLiveKeys(RingId from, RingId to)
     {
         long count = 0;
-        foreach (var entry in GetRange(from, to))
+        foreach (var entry in GetEntriesInRange(from, to))
         {
             count += entry.IsTombstone ? 0 : 1;
         }

@@ -41,7 +41,7 @@ internal static class RangeSplitter
         var subranges = Split(from, to);
         var digests = new RangeDigest[subranges.Count];
         var index = 0;
-        foreach (var entry in store.GetRange(from, to))
+        foreach (var entry in store.GetEntriesInRange(from, to))
         {
             while (!entry.Name.KeyId.IsInRange(subranges[index].From, subranges[index].To))
             {

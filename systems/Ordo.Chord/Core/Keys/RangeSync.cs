@@ -42,7 +42,7 @@ internal sealed class RangeSync(
     public const int MaxBytesPerMessage = 512 * 1024;
 
     private readonly Queue<(RingId From, RingId To, bool AssignsReplica)> _pendingRanges = new();
-    private readonly List<EntryName> _namesToFetch = [];
+    private readonly List<EntryName> _entryNamesToFetch = [];
     private readonly List<StoreEntry> _entriesToPush = [];
     private bool _isComplete = true;
     private bool _isPeerFull;
@@ -66,7 +66,7 @@ internal sealed class RangeSync(
         {
             callback(new RangeSyncResult(IsComplete: false, _isPeerFull, _hasFetchedEntries));
         }
-        else if (_namesToFetch.Count > 0)
+        else if (_entryNamesToFetch.Count > 0)
         {
             FetchEntries();
         }
@@ -128,13 +128,13 @@ internal sealed class RangeSync(
             var isNewer = store.Find(summary.Name) is not { } local || local.Version < summary.Version;
             if (isNewer && mode != RangeSyncMode.Handover)
             {
-                _namesToFetch.Add(summary.Name);
+                _entryNamesToFetch.Add(summary.Name);
             }
         }
 
         if (mode != RangeSyncMode.Fetch && !_isPeerFull)
         {
-            foreach (var local in store.GetRange(from, to))
+            foreach (var local in store.GetEntriesInRange(from, to))
             {
                 if (!peerVersions.TryGetValue(local.Name, out var version) || version < local.Version)
                 {
@@ -146,7 +146,7 @@ internal sealed class RangeSync(
 
     private void FetchEntries()
     {
-        var names = _namesToFetch.GetRange(0, GetFetchBatchSize());
+        var names = _entryNamesToFetch.GetRange(0, GetFetchBatchSize());
         requests.Send(
             peer,
             requestId => new FetchRequest(requestId, names),
@@ -160,7 +160,7 @@ internal sealed class RangeSync(
                         fetched.HasMore && fetched.Entries.Count > 0
                             ? names.IndexOf(fetched.Entries[^1].Name) + 1
                             : names.Count;
-                    _namesToFetch.RemoveRange(0, processedCount > 0 ? processedCount : names.Count);
+                    _entryNamesToFetch.RemoveRange(0, processedCount > 0 ? processedCount : names.Count);
                 }
 
                 SendNextRequest();
@@ -174,10 +174,12 @@ internal sealed class RangeSync(
         var chars = 0;
         var count = 0;
         while (
-            count < _namesToFetch.Count && count < MaxEntriesPerMessage && (count == 0 || chars < MaxBytesPerMessage)
+            count < _entryNamesToFetch.Count
+            && count < MaxEntriesPerMessage
+            && (count == 0 || chars < MaxBytesPerMessage)
         )
         {
-            chars += _namesToFetch[count].Key?.Length ?? 0;
+            chars += _entryNamesToFetch[count].Key?.Length ?? 0;
             count++;
         }
 

@@ -13,7 +13,8 @@ internal sealed class ReplicaAssignments(NodeContext context)
     /// How long a charge holds when it is not renewed: some rounds of comparing, of which one may be lost.
     /// </summary>
     public System.TimeSpan TimeToLive { get; } =
-        (context.Options.SyncInterval * 3) + (context.Options.ResponseTimeout * context.Options.MaxRequestAttempts);
+        (context.Options.ReplicaSyncInterval * 3)
+        + (context.Options.ResponseTimeout * context.Options.MaxRequestAttempts);
 
     public void AssignRange(NodeRef owner, RingId from) => _assignments[owner] = (from, context.Now + TimeToLive);
 

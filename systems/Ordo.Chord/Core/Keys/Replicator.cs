@@ -36,7 +36,7 @@ internal sealed class Replicator(
     /// <summary>
     /// How many entries are sent to a classic node at a time. Each needs a call, and all must end within one timeout.
     /// </summary>
-    private const int MaxClassicBatchSize = 16;
+    private const int MaxLegacyBatchSize = 16;
 
     private readonly ReplicaAssignments _replicaAssignments = new(context);
 
@@ -59,7 +59,7 @@ internal sealed class Replicator(
 
     /// <summary>Changes whenever the holders may lack entries of this node's range.</summary>
     private (int Range, int Successors, int Imports) CurrentChangeCounters =>
-        (range.Version, membership.Version, _importCount);
+        (range.Version, membership.SuccessorListVersion, _importCount);
 
     /// <summary>
     /// The nodes that replicate this node's range. They are its first successors on distinct other hosts.
@@ -87,7 +87,7 @@ internal sealed class Replicator(
             && owner != context.Self
             && !peers.Contains(owner)
             && IsInSuccessorList(owner)
-            && !membership.ClassicAddresses.Contains(owner.Address)
+            && !membership.LegacyAddresses.Contains(owner.Address)
         )
         {
             peers.Add(owner);
@@ -141,7 +141,7 @@ internal sealed class Replicator(
     }
 
     /// <summary>Stores replicas from an owner, strays that this node owns, or the entries of a leaving node.</summary>
-    public void HandleStore(NodeRef from, StoreRequest request)
+    public void HandleStoreRequest(NodeRef from, StoreRequest request)
     {
         AssignReplicaRange(from, request.ReplicaRangeStart);
         var newer = new List<StoreEntry>();
@@ -176,7 +176,7 @@ internal sealed class Replicator(
                 && newerBytes < RangeSync.MaxBytesPerMessage
             )
             {
-                newerBytes += local.Size;
+                newerBytes += local.SizeInBytes;
                 newer.Add(store.WithTombstoneAge(local, context.Now));
             }
         }
@@ -217,12 +217,12 @@ internal sealed class Replicator(
     /// </summary>
     private bool HasCapacityFor(StoreEntry entry)
     {
-        var growth = entry.IsTombstone ? 0 : entry.Size - (store.Find(entry.Name)?.Size ?? 0);
+        var growth = entry.IsTombstone ? 0 : entry.SizeInBytes - (store.Find(entry.Name)?.SizeInBytes ?? 0);
         return growth <= 0 || store.SizeInBytes + growth <= context.Options.MaxStoreBytes;
     }
 
     /// <summary>Returns the requested entries, up to the size limit of a message.</summary>
-    public void HandleFetch(NodeRef to, FetchRequest fetch)
+    public void HandleFetchRequest(NodeRef to, FetchRequest fetch)
     {
         var found = new List<StoreEntry>();
         var bytes = 0;
@@ -233,7 +233,7 @@ internal sealed class Replicator(
             if (store.Find(name) is { } entry)
             {
                 found.Add(store.WithTombstoneAge(entry, context.Now));
-                bytes += entry.Size;
+                bytes += entry.SizeInBytes;
             }
 
             if (bytes > RangeSync.MaxBytesPerMessage)
@@ -246,17 +246,17 @@ internal sealed class Replicator(
     }
 
     /// <summary>Returns the next page of a range to a joining node.</summary>
-    public void HandleFetchRange(NodeRef to, FetchRangeRequest fetch)
+    public void HandleFetchRangeRequest(NodeRef to, FetchRangeRequest fetch)
     {
         var entries = fetch.After is { } after
-            ? store.GetRangeAfter(after, fetch.To)
-            : store.GetRange(fetch.From, fetch.To);
+            ? store.GetEntriesAfter(after, fetch.To)
+            : store.GetEntriesInRange(fetch.From, fetch.To);
         var page = EntryBatcher.GetFirstBatch(entries, out var hasMore);
         context.Send(to, new FetchResponse(fetch.RequestId, store.WithTombstoneAge(page, context.Now), hasMore));
     }
 
     /// <summary>Reports the parts of a range in which the sender's digests differ from the local ones.</summary>
-    public void HandleCompare(NodeRef from, CompareRequest compare)
+    public void HandleCompareRequest(NodeRef from, CompareRequest compare)
     {
         AssignReplicaRange(from, compare.AssignsReplica ? compare.From : null);
         var subranges = RangeSplitter.Split(compare.From, compare.To);
@@ -327,7 +327,7 @@ internal sealed class Replicator(
         }
 
         var strays = new List<StoreEntry>();
-        foreach (var entry in store.GetRange(first.Name.KeyId - RingId.PowerOfTwo(0), owner.Id))
+        foreach (var entry in store.GetEntriesInRange(first.Name.KeyId - RingId.PowerOfTwo(0), owner.Id))
         {
             if (IsStrayEntry(entry))
             {
@@ -336,7 +336,7 @@ internal sealed class Replicator(
         }
 
         // A classic node accepts only one entry per call.
-        var maxCount = membership.ClassicAddresses.Contains(owner.Address) ? MaxClassicBatchSize : strays.Count;
+        var maxCount = membership.LegacyAddresses.Contains(owner.Address) ? MaxLegacyBatchSize : strays.Count;
         var batch = store.WithTombstoneAge(
             EntryBatcher.GetFirstBatch(strays.GetRange(0, Math.Min(maxCount, strays.Count)), out _),
             context.Now
@@ -439,7 +439,7 @@ internal sealed class Replicator(
         var bytes = 0L;
         if (digest.Count <= MaxSummariesPerSubrange)
         {
-            foreach (var entry in store.GetRange(from, to))
+            foreach (var entry in store.GetEntriesInRange(from, to))
             {
                 bytes += entry.Name.Key?.Length ?? 0;
             }
@@ -451,7 +451,7 @@ internal sealed class Replicator(
     private List<EntrySummary> GetEntrySummaries(RingId from, RingId to)
     {
         var summaries = new List<EntrySummary>();
-        foreach (var entry in store.GetRange(from, to))
+        foreach (var entry in store.GetEntriesInRange(from, to))
         {
             summaries.Add(new EntrySummary(entry.Name, entry.Version));
         }
@@ -484,7 +484,7 @@ internal sealed class Replicator(
 
             if (
                 successor.Address != context.Self.Address
-                && !membership.ClassicAddresses.Contains(successor.Address)
+                && !membership.LegacyAddresses.Contains(successor.Address)
                 && !nodes.Exists(other => other.Address == successor.Address)
             )
             {

@@ -53,7 +53,7 @@ internal sealed record StoreEntry(
 )
 {
     /// <summary>How many operations are recognised when they come again after the key has changed owners.</summary>
-    public const int MaxRecentOperations = 16;
+    public const int MaxRecentOperationIds = 16;
 
     /// <summary>What an entry takes in memory beside its key and its text, about.</summary>
     private const int OverheadBytes = 160;
@@ -68,14 +68,14 @@ internal sealed record StoreEntry(
     public bool IsTombstone => Text is null;
 
     /// <summary>What it takes in memory and in a message, about, in bytes.</summary>
-    public int Size { get; } = OverheadBytes + GetByteCount(Name.Key) + GetByteCount(Text);
+    public int SizeInBytes { get; } = OverheadBytes + GetByteCount(Name.Key) + GetByteCount(Text);
 
     /// <summary>
     /// Whether there were more operations than are remembered: any other may have been done all the same.
     /// </summary>
     public bool IsOperationHistoryTruncated => Version.Counter != (ulong)RecentOperationIds.Count + 1;
 
-    public bool ContainsOperation(ulong operationId)
+    public bool HasRecentOperationId(ulong operationId)
     {
         if (Version.OperationId == operationId)
         {
@@ -112,8 +112,8 @@ internal sealed record StoreEntry(
             return new StoreEntry(name, text, new EntryVersion(unchecked(maxPurgedCounter + 1), operationId), []);
         }
 
-        var recentIds = new List<ulong>(MaxRecentOperations) { previous.Version.OperationId };
-        for (var i = 0; i < previous.RecentOperationIds.Count && recentIds.Count < MaxRecentOperations; i++)
+        var recentIds = new List<ulong>(MaxRecentOperationIds) { previous.Version.OperationId };
+        for (var i = 0; i < previous.RecentOperationIds.Count && recentIds.Count < MaxRecentOperationIds; i++)
         {
             recentIds.Add(previous.RecentOperationIds[i]);
         }

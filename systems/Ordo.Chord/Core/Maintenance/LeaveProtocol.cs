@@ -122,7 +122,7 @@ internal sealed class LeaveProtocol(
     /// <summary>Remembers a host that this node can turn to if it loses all its successors while leaving.</summary>
     private void AddKnownAddress(string address)
     {
-        if (address != context.Self.Address && !membership.ClassicAddresses.Contains(address))
+        if (address != context.Self.Address && !membership.LegacyAddresses.Contains(address))
         {
             _knownAddresses.Add(address);
         }
@@ -194,17 +194,17 @@ internal sealed class LeaveProtocol(
         else if (_phase == LeavePhase.Waiting && context.Now >= _retryAt && !isWriting && !MustWaitForJoin())
         {
             _phase = LeavePhase.HandingOver;
-            ChooseSuccessor();
+            StartHandoverAttempt();
         }
     }
 
     /// <summary>Starts one attempt to hand over. Every attempt ends in Finish or in RetryLater.</summary>
-    private void ChooseSuccessor()
+    private void StartHandoverAttempt()
     {
         CollectKnownAddresses();
         membership.FallBackToPredecessor();
         var successor = table.Successor;
-        if (membership.IsClassicNode(successor))
+        if (membership.IsLegacyNode(successor))
         {
             // The host saves the keys through the classic protocol after the registry has removed this node.
             Finish(successor);
@@ -325,7 +325,7 @@ internal sealed class LeaveProtocol(
             && table.Predecessor is { } predecessor
             && predecessor != handoverTarget
             && predecessor != table.Successor
-            && !membership.IsClassicNode(predecessor)
+            && !membership.IsLegacyNode(predecessor)
         )
         {
             SendLeaveRequest(predecessor, _ => membership.State = NodeState.Left);

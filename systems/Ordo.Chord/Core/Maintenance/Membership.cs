@@ -43,7 +43,7 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
     private readonly HashSet<NodeRef> _registeredNodes = [];
 
     /// <summary>Nodes that have just failed or left, which the registry may still list.</summary>
-    private readonly HashSet<NodeRef> _recentlyRemoved = [];
+    private readonly HashSet<NodeRef> _recentlyRemovedNodes = [];
 
     private Instant _recentlyRemovedUntil = Instant.DistantPast;
     private Instant _predecessorLeaseStart = Instant.DistantPast;
@@ -61,10 +61,10 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
     public bool IsJoining { get; set; }
 
     /// <summary>Increases whenever the successor list changes.</summary>
-    public int Version { get; private set; }
+    public int SuccessorListVersion { get; private set; }
 
     /// <summary>The addresses of nodes that speak only the classic protocol, which has no leases or replicas.</summary>
-    public HashSet<string> ClassicAddresses { get; } = [];
+    public HashSet<string> LegacyAddresses { get; } = [];
 
     /// <summary>Addresses that may lead to parts of the ring that this node has lost contact with.</summary>
     public RecentAddresses ReconnectAddresses { get; } = new(MaxReconnectAddresses);
@@ -81,7 +81,7 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
     /// <summary>Whether this node may serve writes in its range.</summary>
     public bool CanWrite => CanRead && State == NodeState.Member;
 
-    public bool IsClassicNode(NodeRef other) => ClassicAddresses.Contains(other.Address);
+    public bool IsLegacyNode(NodeRef other) => LegacyAddresses.Contains(other.Address);
 
     /// <summary>Starts a new ring that consists of this node.</summary>
     public void CreateRing()
@@ -89,7 +89,7 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
         State = NodeState.Member;
         IsAcceptedBySuccessor = true;
         range.OwnWholeRing();
-        Version++;
+        SuccessorListVersion++;
     }
 
     /// <summary>Takes a position in a ring whose routing tables were computed in advance.</summary>
@@ -148,7 +148,7 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
         IsAcceptedBySuccessor = true;
         if (_recentlyRemovedUntil < context.Now)
         {
-            _recentlyRemoved.Clear();
+            _recentlyRemovedNodes.Clear();
         }
 
         _registeredNodes.Clear();
@@ -156,7 +156,7 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
         _registeredNodes.UnionWith(unreachable);
 
         var live = SortClockwise(others);
-        live.RemoveAll(_recentlyRemoved.Contains);
+        live.RemoveAll(_recentlyRemovedNodes.Contains);
         SetSuccessors(null, live);
         for (var i = 0; i < table.Fingers.Count; i++)
         {
@@ -164,7 +164,7 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
             table.SetFinger(i, live.Find(other => start.IsInRange(context.Self.Id, other.Id)) ?? context.Self);
         }
 
-        if (predecessor is not null && predecessor != context.Self && !_recentlyRemoved.Contains(predecessor))
+        if (predecessor is not null && predecessor != context.Self && !_recentlyRemovedNodes.Contains(predecessor))
         {
             // The registry knows every node, so no node lies between the predecessor and this one.
             SetPredecessor(predecessor);
@@ -198,7 +198,7 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
     {
         if (table.SetSuccessors(first, following))
         {
-            Version++;
+            SuccessorListVersion++;
         }
     }
 
@@ -276,7 +276,7 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
             range.OnSuccessorLost();
         }
 
-        if (!table.Remove(other))
+        if (!table.RemoveNode(other))
         {
             return;
         }
@@ -286,7 +286,7 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
             table.Predecessor = other;
         }
 
-        Version++;
+        SuccessorListVersion++;
         ReconnectAddresses.Add(other.Address);
         MarkRecentlyRemoved(other);
         OwnRingIfAlone();
@@ -330,9 +330,9 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
     /// <summary>Replaces a node that has left with its successors.</summary>
     public void OnNodeLeft(NodeRef leavingNode, IReadOnlyList<NodeRef> leavingNodeSuccessors)
     {
-        table.Remove(leavingNode);
+        table.RemoveNode(leavingNode);
         table.SetSuccessors(null, SortClockwise([.. table.Successors, .. leavingNodeSuccessors]));
-        Version++;
+        SuccessorListVersion++;
         _registeredNodes.Remove(leavingNode);
         MarkRecentlyRemoved(leavingNode);
         OwnRingIfAlone();
@@ -342,7 +342,7 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
     public void SetHandoverTarget(NodeRef handoverTarget)
     {
         HandoverTarget = handoverTarget;
-        Version++;
+        SuccessorListVersion++;
     }
 
     /// <summary>Takes over the whole ring if no other node is known any more.</summary>
@@ -370,7 +370,7 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
     {
         if (context.Options.UsesRegistry)
         {
-            _recentlyRemoved.Add(removed);
+            _recentlyRemovedNodes.Add(removed);
             _recentlyRemovedUntil = context.Now + (context.Options.StabilizeInterval * 4);
         }
     }

@@ -24,7 +24,7 @@ internal sealed class OperationExecutor(
     /// <summary>
     /// How many operations may be under way at one owner. Each waits for round trips between nodes only.
     /// </summary>
-    private const int MaxInFlight = 16 * 1024;
+    private const int MaxInFlightOperations = 16 * 1024;
 
     /// <summary>
     /// How many bytes of texts may be under way at one owner; the links to its holders take twice as much.
@@ -78,7 +78,7 @@ internal sealed class OperationExecutor(
         }
 
         if (
-            _inFlightCount >= MaxInFlight
+            _inFlightCount >= MaxInFlightOperations
             || (_inFlightBytes > 0 && _inFlightBytes + GetOperationSize(operation) > MaxInFlightBytes)
         )
         {
@@ -272,7 +272,7 @@ internal sealed class OperationExecutor(
     private void ExecuteWrite(Operation operation, EntryName name)
     {
         var current = FindCurrentEntry(name);
-        if (current is not null && current.ContainsOperation(operation.OperationId))
+        if (current is not null && current.HasRecentOperationId(operation.OperationId))
         {
             Replicate(
                 operation,
@@ -381,7 +381,7 @@ internal sealed class OperationExecutor(
         }
 
         var pending = missing.Count;
-        var responses = new ReplicaResponses();
+        var responses = new ReplicationRoundResult();
         foreach (var replica in missing)
         {
             requests.Send(
@@ -422,7 +422,7 @@ internal sealed class OperationExecutor(
         StoreEntry entry,
         StoreResponse storeResponse,
         NodeRef replica,
-        ReplicaResponses responses
+        ReplicationRoundResult responses
     )
     {
         if (operation.KeyId.IsInRange(storeResponse.RangeStart, replica.Id))
@@ -442,7 +442,7 @@ internal sealed class OperationExecutor(
 
     private void EndReplicationRound(
         Operation operation,
-        ReplicaResponses responses,
+        ReplicationRoundResult responses,
         Action continueReplication,
         bool failIfReplicaFull
     )
@@ -550,7 +550,7 @@ internal sealed class OperationExecutor(
     private string FormatNodeId(NodeRef other) => context.Options.IdSpace.FormatId(other.Id);
 
     /// <summary>What the holders of a key have said while it was given to them.</summary>
-    private sealed class ReplicaResponses
+    private sealed class ReplicationRoundResult
     {
         public NodeRef? NewOwner { get; set; }
 

@@ -69,7 +69,7 @@ internal sealed class OperationRouter(
             new PendingOperation(operation, context.Now + context.Options.OperationTimeout)
         );
         _pendingBytes += GetOperationSize(operation);
-        _retryQueue.Enqueue((context.Now + context.Options.RetryInterval, requestId));
+        _retryQueue.Enqueue((context.Now + context.Options.OperationRetryInterval, requestId));
         Route(operation);
         return requestId;
     }
@@ -146,14 +146,14 @@ internal sealed class OperationRouter(
     }
 
     /// <summary>Looks again at what waits for this node's range to become clear.</summary>
-    public void RetryDeferred()
+    public void RetryDeferredOperations()
     {
         for (var remaining = _deferredOperations.Count; remaining > 0; remaining--)
         {
             var (deadline, operation) = _deferredOperations.Dequeue();
             if (deadline > context.Now)
             {
-                RouteDeferred(deadline, operation);
+                RouteDeferredOperation(deadline, operation);
             }
         }
     }
@@ -175,7 +175,7 @@ internal sealed class OperationRouter(
             }
             else
             {
-                _retryQueue.Enqueue((context.Now + context.Options.RetryInterval, first.RequestId));
+                _retryQueue.Enqueue((context.Now + context.Options.OperationRetryInterval, first.RequestId));
                 RetryWithIterativeLookup(pending.Operation);
             }
         }
@@ -264,7 +264,7 @@ internal sealed class OperationRouter(
         }
     }
 
-    private void RouteDeferred(Instant deadline, Operation operation)
+    private void RouteDeferredOperation(Instant deadline, Operation operation)
     {
         if (
             range.Owns(operation.KeyId)

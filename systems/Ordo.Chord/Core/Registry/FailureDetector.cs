@@ -10,7 +10,7 @@ namespace Ordo.Chord.Core.Registry;
 /// </remarks>
 internal sealed class FailureDetector(FailureDetectorOptions options)
 {
-    private readonly Dictionary<int, MonitoredNode> _monitored = [];
+    private readonly Dictionary<int, MonitoredNode> _monitoredNodes = [];
     private RegistryTable? _registryTable;
     private int _probesInFlight;
     private Instant _lastTickAt = Instant.DistantPast;
@@ -25,7 +25,7 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
         }
 
         _registryTable = table;
-        foreach (var (id, monitored) in _monitored.ToList())
+        foreach (var (id, monitored) in _monitoredNodes.ToList())
         {
             if (!ReferenceEquals(table.Find(id), monitored.Node))
             {
@@ -33,9 +33,9 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
             }
         }
 
-        var existing = _monitored.Values.ToList();
+        var existing = _monitoredNodes.Values.ToList();
         var added = table
-            .Nodes.Where(node => _monitored.TryAdd(node.Id, new MonitoredNode(node, now)))
+            .Nodes.Where(node => _monitoredNodes.TryAdd(node.Id, new MonitoredNode(node, now)))
             .Select(node => node.Address)
             .ToHashSet();
         foreach (var monitored in existing.Where(monitored => added.Contains(monitored.Node.Address)))
@@ -52,7 +52,7 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
     public IReadOnlyList<RegisteredNode> StartDueProbes(Instant now)
     {
         DetectLocalProcessPause(now);
-        var due = _monitored
+        var due = _monitoredNodes
             .Values.Where(monitored => monitored.ProbeStartedAt is null && monitored.NextProbeAt <= now)
             .OrderBy(monitored => monitored.NextProbeAt.Microseconds)
             .Take(options.MaxConcurrentProbes - _probesInFlight)
@@ -72,7 +72,7 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
     {
         DetectLocalProcessPause(now);
         if (
-            _monitored.GetValueOrDefault(node.Id) is not { ProbeStartedAt: { } probedAt } monitored
+            _monitoredNodes.GetValueOrDefault(node.Id) is not { ProbeStartedAt: { } probedAt } monitored
             || !ReferenceEquals(monitored.Node, node)
         )
         {
@@ -90,14 +90,14 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
                 identified.Id,
                 now
             ),
-            ProbeOutcome.Identified or ProbeOutcome.RespondedWithoutId => OnResponse(monitored),
-            ProbeOutcome.ConnectionFailed => OnFailure(monitored, now, "nobody listens at its address"),
+            ProbeOutcome.Identified or ProbeOutcome.RespondedWithoutId => OnProbeSucceeded(monitored),
+            ProbeOutcome.ConnectionFailed => OnProbeFailed(monitored, now, "nobody listens at its address"),
             _ when probedAt < _lastLocalPauseAt => null,
-            _ => OnFailure(monitored, now, "it does not answer"),
+            _ => OnProbeFailed(monitored, now, "it does not answer"),
         };
     }
 
-    private string? OnResponse(MonitoredNode monitored)
+    private string? OnProbeSucceeded(MonitoredNode monitored)
     {
         monitored.HasResponded = true;
         monitored.ConsecutiveFailures = 0;
@@ -124,7 +124,7 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
         return null;
     }
 
-    private string? OnFailure(MonitoredNode monitored, Instant now, string reason)
+    private string? OnProbeFailed(MonitoredNode monitored, Instant now, string reason)
     {
         monitored.ConsecutiveFailures++;
         return monitored.ConsecutiveFailures >= options.MaxConsecutiveFailures && CanDeclareDead(monitored, now)
@@ -147,7 +147,7 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
 
     private void StopMonitoring(int id, MonitoredNode monitored)
     {
-        _monitored.Remove(id);
+        _monitoredNodes.Remove(id);
         _probesInFlight -= monitored.ProbeStartedAt is null ? 0 : 1;
     }
 

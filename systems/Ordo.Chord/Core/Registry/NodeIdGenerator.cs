@@ -11,15 +11,15 @@ internal sealed class NodeIdGenerator
 {
     private const uint Seed = 0;
 
-    private readonly MersenneTwister _generator = new(Seed);
-    private readonly int _bits;
+    private readonly MersenneTwister _random = new(Seed);
+    private readonly int _idBits;
 
     /// <summary>Begins the sequence of a ring of 2^<paramref name="bits"/> places, 1 to 31.</summary>
     public NodeIdGenerator(int bits)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(bits, 1);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(bits, IdSpace.MaxClassicBits);
-        _bits = bits;
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(bits, IdSpace.MaxLegacyBits);
+        _idBits = bits;
     }
 
     /// <summary>How many numbers were drawn, those included that did not fit: where the sequence stands.</summary>
@@ -43,14 +43,14 @@ internal sealed class NodeIdGenerator
         uint value;
         do
         {
-            value = NextRandom() >> (31 - _bits);
-        } while (value >= 1u << _bits);
+            value = NextRandom() >> (31 - _idBits);
+        } while (value >= 1u << _idBits);
         return (int)value;
     }
 
     private uint NextRandom()
     {
         Position++;
-        return _generator.Next();
+        return _random.Next();
     }
 }

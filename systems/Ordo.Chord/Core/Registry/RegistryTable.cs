@@ -54,7 +54,7 @@ internal sealed class RegistryTable
     public static RegistryTable CreateEmpty(int bits)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(bits, 1);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(bits, IdSpace.MaxClassicBits);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(bits, IdSpace.MaxLegacyBits);
         return new RegistryTable(bits, 0, 0, [], []);
     }
 
@@ -69,7 +69,7 @@ internal sealed class RegistryTable
         IReadOnlyList<RegisteredNode> nodes
     )
     {
-        if (bits is < 1 or > IdSpace.MaxClassicBits || idGeneratorPosition < 0 || nodes.Count > GetCapacity(bits))
+        if (bits is < 1 or > IdSpace.MaxLegacyBits || idGeneratorPosition < 0 || nodes.Count > GetCapacity(bits))
         {
             return null;
         }

@@ -32,7 +32,7 @@ internal sealed class IterativeLookup(
     private readonly List<NodeRef> _path = [];
     private LookupStepResponse? _localStepResponse;
     private NodeRef? _owner;
-    private NodeRef? _closestPreceding;
+    private NodeRef? _closestPrecedingNode;
     private bool _mayHaveCloserOwner;
     private int _queryCount;
     private int _timeoutCount;
@@ -101,7 +101,7 @@ internal sealed class IterativeLookup(
     }
 
     private bool IsClosestPrecedingSoFar(NodeRef candidate) =>
-        _closestPreceding is null || target - candidate.Id < target - _closestPreceding.Id;
+        _closestPrecedingNode is null || target - candidate.Id < target - _closestPrecedingNode.Id;
 
     private void QueryNode(NodeRef next) =>
         requests.Send(
@@ -150,8 +150,10 @@ internal sealed class IterativeLookup(
         }
         else
         {
-            _closestPreceding =
-                step.OwnerCandidates.Count > 0 && IsClosestPrecedingSoFar(responder) ? responder : _closestPreceding;
+            _closestPrecedingNode =
+                step.OwnerCandidates.Count > 0 && IsClosestPrecedingSoFar(responder)
+                    ? responder
+                    : _closestPrecedingNode;
             AddCandidates(step);
             QueryNextNode();
         }

@@ -66,7 +66,7 @@ internal sealed class RoutingTable(ChordOptions options, NodeRef self)
 
     /// <summary>Removes a node from every part of the table.</summary>
     /// <returns>Whether the table contained the node.</returns>
-    public bool Remove(NodeRef node)
+    public bool RemoveNode(NodeRef node)
     {
         var wasKnown = _successors.Remove(node);
         for (var i = 0; i < _fingers.Length; i++)

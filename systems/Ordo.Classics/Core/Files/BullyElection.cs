@@ -3,14 +3,14 @@ using Ordo.Primitives;
 namespace Ordo.Classics.Core.Files;
 
 /// <summary>A server's rank in an election. The more recent history wins, and then the higher server number.</summary>
-/// <param name="Server">The number of the server.</param>
+/// <param name="ServerNumber">The number of the server.</param>
 /// <param name="HistoryPosition">The <see cref="ZabHistory.Position"/> of its history.</param>
-internal readonly record struct ElectionRank(int Server, Zxid HistoryPosition)
+internal readonly record struct ElectionRank(int ServerNumber, Zxid HistoryPosition)
 {
     public static bool operator >(ElectionRank left, ElectionRank right) =>
         left.HistoryPosition != right.HistoryPosition
             ? left.HistoryPosition > right.HistoryPosition
-            : left.Server > right.Server;
+            : left.ServerNumber > right.ServerNumber;
 
     public static bool operator <(ElectionRank left, ElectionRank right) => right > left;
 }
@@ -51,7 +51,7 @@ internal sealed class BullyElection(NodeContext context, ZabHistory history)
     private readonly HashSet<int> _awaitedPeers = [];
 
     /// <summary>The servers whose last message came from another cluster. Each is reported once.</summary>
-    private readonly HashSet<int> _otherClusterServers = [];
+    private readonly HashSet<int> _serversFromOtherClusters = [];
     private State _state;
     private CoordinatorMessage? _coordinatorMessage;
     private Instant _lastElectionAt = Instant.DistantPast;
@@ -66,7 +66,7 @@ internal sealed class BullyElection(NodeContext context, ZabHistory history)
     }
 
     /// <summary>The winner, or null during an election.</summary>
-    public int? Leader => _coordinatorMessage?.Sender.Server;
+    public int? Leader => _coordinatorMessage?.SenderRank.ServerNumber;
 
     /// <summary>The winner's announcement, or null during an election.</summary>
     public CoordinatorMessage? CurrentCoordinatorMessage => _coordinatorMessage;
@@ -75,7 +75,7 @@ internal sealed class BullyElection(NodeContext context, ZabHistory history)
 
     private ElectionRank OwnRank => new(context.Self, history.Position);
 
-    private bool IsLeaderEstablished => _coordinatorMessage is { IsEstablished: true };
+    private bool IsLeaderEstablished => _coordinatorMessage is { IsLeaderEstablished: true };
 
     /// <summary>Gives up the current leader, if there is one, and schedules an election.</summary>
     public void Start()
@@ -87,25 +87,25 @@ internal sealed class BullyElection(NodeContext context, ZabHistory history)
     /// <summary>Records that a quorum follows the leader. From now on, no other coordinator replaces it.</summary>
     public void MarkLeaderEstablished()
     {
-        if (_coordinatorMessage is { IsEstablished: false })
+        if (_coordinatorMessage is { IsLeaderEstablished: false })
         {
-            _coordinatorMessage = _coordinatorMessage with { IsEstablished = true };
+            _coordinatorMessage = _coordinatorMessage with { IsLeaderEstablished = true };
         }
     }
 
     /// <summary>Notifies a server that this one has won.</summary>
-    public void SendCoordinator(int server) =>
+    public void SendCoordinatorMessage(int server) =>
         Send(server, new CoordinatorMessage(OwnRank, IsLeaderEstablished, context.LeaderToken));
 
     public void Receive(ElectionMessage message)
     {
-        var sender = message.Sender;
+        var sender = message.SenderRank;
         if (message.ClusterId != history.ClusterId && message.ClusterId != 0 && history.ClusterId != 0)
         {
-            if (_otherClusterServers.Add(sender.Server))
+            if (_serversFromOtherClusters.Add(sender.ServerNumber))
             {
                 context.Print(
-                    $"SERVER: ERROR: Server {sender.Server} belongs to another cluster and is ignored. "
+                    $"SERVER: ERROR: Server {sender.ServerNumber} belongs to another cluster and is ignored. "
                         + ZabHistory.ConflictRecoveryHint
                 );
             }
@@ -113,26 +113,26 @@ internal sealed class BullyElection(NodeContext context, ZabHistory history)
             return;
         }
 
-        _otherClusterServers.Remove(sender.Server);
+        _serversFromOtherClusters.Remove(sender.ServerNumber);
         switch (message)
         {
             case ElectionRequest:
-                OnElection(sender);
+                OnElectionRequest(sender);
                 break;
             case HigherRankResponse when _state == State.AwaitingResponses:
                 TransitionTo(State.AwaitingCoordinator, context.Now + CoordinatorTimeout);
                 break;
             case HigherRankResponse
                 when Leader == context.Self && !IsLeaderEstablished && sender.HistoryPosition > history.Position:
-                context.Print($"LEADER: Resigning, because server {sender.Server} has a more recent history");
+                context.Print($"LEADER: Resigning, because server {sender.ServerNumber} has a more recent history");
                 Start();
                 break;
-            case LowerRankResponse when _state == State.AwaitingResponses && _awaitedPeers.Remove(sender.Server):
+            case LowerRankResponse when _state == State.AwaitingResponses && _awaitedPeers.Remove(sender.ServerNumber):
                 _lowerRankResponseCount++;
                 WinIfAllResponded();
                 break;
             case CoordinatorMessage coordinator:
-                OnCoordinator(coordinator);
+                OnCoordinatorMessage(coordinator);
                 break;
         }
     }
@@ -166,11 +166,11 @@ internal sealed class BullyElection(NodeContext context, ZabHistory history)
         }
         else
         {
-            SendElection();
+            SendElectionRequests();
         }
     }
 
-    private void SendElection()
+    private void SendElectionRequests()
     {
         context.Print($"Sending out election to {context.Peers.Count} servers");
         _lastElectionAt = context.Now;
@@ -185,28 +185,28 @@ internal sealed class BullyElection(NodeContext context, ZabHistory history)
         WinIfAllResponded();
     }
 
-    private void OnElection(ElectionRank candidate)
+    private void OnElectionRequest(ElectionRank candidate)
     {
         if (Leader == context.Self)
         {
             // This precedes the answer, so that a higher candidate finds an established leader before it wins.
-            SendCoordinator(candidate.Server);
+            SendCoordinatorMessage(candidate.ServerNumber);
         }
 
         var isHigher = OwnRank > candidate;
-        Send(candidate.Server, isHigher ? new HigherRankResponse(OwnRank) : new LowerRankResponse(OwnRank));
+        Send(candidate.ServerNumber, isHigher ? new HigherRankResponse(OwnRank) : new LowerRankResponse(OwnRank));
 
-        var hasLeaderResigned = candidate.Server == Leader;
+        var hasLeaderResigned = candidate.ServerNumber == Leader;
         if (hasLeaderResigned || (isHigher && _state == State.AwaitingCoordinator))
         {
             Start();
         }
     }
 
-    private void OnCoordinator(CoordinatorMessage coordinator)
+    private void OnCoordinatorMessage(CoordinatorMessage coordinator)
     {
-        var claimant = coordinator.Sender;
-        if (IsLeaderEstablished || claimant.Server == Leader)
+        var claimant = coordinator.SenderRank;
+        if (IsLeaderEstablished || claimant.ServerNumber == Leader)
         {
             return;
         }
@@ -214,12 +214,13 @@ internal sealed class BullyElection(NodeContext context, ZabHistory history)
         // A coordinator with an older history has won only because it missed an answer. It is rejected.
         if (claimant.HistoryPosition < history.Position)
         {
-            Send(claimant.Server, new HigherRankResponse(OwnRank));
+            Send(claimant.ServerNumber, new HigherRankResponse(OwnRank));
             return;
         }
 
-        var isHighest = claimant > OwnRank && (_coordinatorMessage is null || claimant > _coordinatorMessage.Sender);
-        if (isHighest || coordinator.IsEstablished)
+        var isHighest =
+            claimant > OwnRank && (_coordinatorMessage is null || claimant > _coordinatorMessage.SenderRank);
+        if (isHighest || coordinator.IsLeaderEstablished)
         {
             AcceptCoordinator(coordinator);
         }
@@ -238,10 +239,10 @@ internal sealed class BullyElection(NodeContext context, ZabHistory history)
         context.Print(
             $"This server won the election: {_lowerRankResponseCount} servers answered lower_id and none higher_id"
         );
-        AcceptCoordinator(new CoordinatorMessage(OwnRank, IsEstablished: false, context.LeaderToken));
+        AcceptCoordinator(new CoordinatorMessage(OwnRank, IsLeaderEstablished: false, context.LeaderToken));
         foreach (var peer in context.Peers)
         {
-            SendCoordinator(peer);
+            SendCoordinatorMessage(peer);
         }
     }
 

@@ -5,8 +5,8 @@ namespace Ordo.Classics.Core.Files;
 /// <summary>A client's command.</summary>
 /// <param name="Operation"><c>create</c>, <c>delete</c>, <c>read</c> or <c>append</c>.</param>
 /// <param name="FileName">The name of the file.</param>
-/// <param name="Text">The text to append. It is empty for the other operations.</param>
-internal sealed record FileCommand(string Operation, string FileName, string Text)
+/// <param name="TextToAppend">The text to append. It is empty for the other operations.</param>
+internal sealed record FileCommand(string Operation, string FileName, string TextToAppend)
 {
     /// <summary>The maximum length of a command, in characters.</summary>
     public const int MaxLength = 48 * 1024;
@@ -16,7 +16,7 @@ internal sealed record FileCommand(string Operation, string FileName, string Tex
     /// <summary>Whether the command is a transaction, which the leader must order.</summary>
     public bool IsWrite => Operation != "read";
 
-    public int Length => Operation.Length + FileName.Length + Text.Length;
+    public int Length => Operation.Length + FileName.Length + TextToAppend.Length;
 
     /// <summary>Parses a command line. The words of the text are joined by single spaces.</summary>
     /// <remarks>
@@ -37,5 +37,5 @@ internal sealed record FileCommand(string Operation, string FileName, string Tex
     }
 
     public override string ToString() =>
-        Text.Length == 0 ? $"{Operation} {FileName}" : $"{Operation} {FileName} {Text}";
+        TextToAppend.Length == 0 ? $"{Operation} {FileName}" : $"{Operation} {FileName} {TextToAppend}";
 }

@@ -40,10 +40,10 @@ internal sealed class FilesNode : INode<Message>
     /// <summary>The changes that wait for their commit, by request ID. The oldest comes first.</summary>
     private readonly SortedList<long, PendingRequest> _pendingRequests = [];
 
-    private ZabLeader? _leader;
-    private ZabFollower? _follower;
-    private FileSystem _files = new();
-    private int _appliedCount;
+    private ZabLeader? _leaderRole;
+    private ZabFollower? _followerRole;
+    private InMemoryFileSystem _fileSystem = new();
+    private int _appliedTransactionCount;
 
     /// <summary>The <see cref="ZabHistory.HistoryResetCount"/> of the history that the files were built from.</summary>
     private int? _appliedHistoryResetCount;
@@ -74,7 +74,10 @@ internal sealed class FilesNode : INode<Message>
                 _election.NextTickAt,
                 _pendingRequests.Count > 0 ? _pendingRequests.Values[0].Deadline : Instant.DistantFuture
             ),
-            Instant.Min(_leader?.NextTickAt ?? Instant.DistantFuture, _follower?.NextTickAt ?? Instant.DistantFuture)
+            Instant.Min(
+                _leaderRole?.NextTickAt ?? Instant.DistantFuture,
+                _followerRole?.NextTickAt ?? Instant.DistantFuture
+            )
         );
 
     public void Start(Instant now, Effects<Message> effects)
@@ -107,7 +110,7 @@ internal sealed class FilesNode : INode<Message>
     public void OnDisconnected(Address peer, Instant now, Effects<Message> effects)
     {
         _context.BeginStep(now, effects);
-        _leader?.OnDisconnected((int)peer.Number);
+        _leaderRole?.OnDisconnected((int)peer.Number);
         _election.OnDisconnected((int)peer.Number);
         EndStep();
     }
@@ -116,15 +119,15 @@ internal sealed class FilesNode : INode<Message>
     {
         _context.BeginStep(now, effects);
         _election.Tick();
-        _follower?.Tick();
-        if (_leader is not null && _leader.NextTickAt <= now)
+        _followerRole?.Tick();
+        if (_leaderRole is not null && _leaderRole.NextTickAt <= now)
         {
-            _leader.Tick();
+            _leaderRole.Tick();
 
             // The announcement is repeated, so that the two sides of a partition find each other when it ends.
-            foreach (var server in _leader.DisconnectedPeers)
+            foreach (var server in _leaderRole.DisconnectedPeers)
             {
-                _election.SendCoordinator(server);
+                _election.SendCoordinatorMessage(server);
             }
         }
 
@@ -158,14 +161,14 @@ internal sealed class FilesNode : INode<Message>
                 _election.Receive(electionMessage);
                 break;
             case FollowerMessage followerMessage:
-                _leader?.Receive(sender, followerMessage);
+                _leaderRole?.Receive(sender, followerMessage);
                 break;
-            case LeaderMessage leaderMessage when _follower?.Leader == sender:
-                _follower.Receive(leaderMessage);
-                if (message is NewLeaderCommit && _follower is { IsReady: true, FailureReason: null })
+            case LeaderMessage leaderMessage when _followerRole?.Leader == sender:
+                _followerRole.Receive(leaderMessage);
+                if (message is NewLeaderCommit && _followerRole is { IsReady: true, FailureReason: null })
                 {
                     _election.MarkLeaderEstablished();
-                    ForwardPendingRequests(_follower);
+                    ForwardPendingRequests(_followerRole);
                 }
 
                 break;
@@ -187,36 +190,36 @@ internal sealed class FilesNode : INode<Message>
     /// <summary>Starts an election if a role has failed, and replaces the roles if the leader has changed.</summary>
     private void UpdateRoles()
     {
-        if (_leader?.ResignationReason is { } resignation)
+        if (_leaderRole?.ResignationReason is { } resignation)
         {
             _context.Print($"LEADER: Resigning, because {resignation}");
             _election.Start();
         }
-        else if (_follower?.FailureReason is { } failure)
+        else if (_followerRole?.FailureReason is { } failure)
         {
-            _context.Print($"FOLLOWER: Leaving leader {_follower.Leader}, because {failure}");
+            _context.Print($"FOLLOWER: Leaving leader {_followerRole.Leader}, because {failure}");
             _election.Start();
         }
 
-        if (_election.Leader == _follower?.Leader)
+        if (_election.Leader == _followerRole?.Leader)
         {
             return;
         }
 
         _context.LoopbackQueue.Clear();
-        _leader =
+        _leaderRole =
             _election.Leader == _context.Self ? new ZabLeader(_context, _history, _options.ReplayWindowBytes) : null;
-        _follower = _election.CurrentCoordinatorMessage is { } winner
+        _followerRole = _election.CurrentCoordinatorMessage is { } winner
             ? new ZabFollower(_context, _history, winner, sessionId: _nextRequestOrSessionId++)
             : null;
-        _follower?.Start();
+        _followerRole?.Start();
     }
 
     private void OnClientRequest(Address client, FileCommand command)
     {
         if (!command.IsWrite)
         {
-            Respond(client, _files.ReadFile(command.FileName));
+            Respond(client, _fileSystem.ReadFile(command.FileName));
             return;
         }
 
@@ -228,9 +231,9 @@ internal sealed class FilesNode : INode<Message>
 
         var request = new PendingRequest(_nextRequestOrSessionId++, client, command, _context.Now + RequestTimeout);
         _pendingRequests.Add(request.Id, request);
-        if (_follower is { IsReady: true })
+        if (_followerRole is { IsReady: true })
         {
-            ForwardRequest(_follower, request);
+            ForwardRequest(_followerRole, request);
         }
     }
 
@@ -241,7 +244,10 @@ internal sealed class FilesNode : INode<Message>
     /// </remarks>
     private void ForwardPendingRequests(ZabFollower follower)
     {
-        var loggedIds = _history.Transactions.Skip(_appliedCount).Select(logged => logged.RequestId).ToHashSet();
+        var loggedIds = _history
+            .Transactions.Skip(_appliedTransactionCount)
+            .Select(logged => logged.RequestId)
+            .ToHashSet();
         foreach (var request in _pendingRequests.Values.Where(request => !loggedIds.Contains(request.Id)))
         {
             ForwardRequest(follower, request);
@@ -276,21 +282,21 @@ internal sealed class FilesNode : INode<Message>
         var isRebuilt = _appliedHistoryResetCount != _history.HistoryResetCount;
         if (isRebuilt)
         {
-            _files = new FileSystem();
-            _appliedCount = 0;
+            _fileSystem = new InMemoryFileSystem();
+            _appliedTransactionCount = 0;
             _appliedHistoryResetCount = _history.HistoryResetCount;
         }
-        else if (_appliedCount == _history.CommittedCount)
+        else if (_appliedTransactionCount == _history.CommittedCount)
         {
             return;
         }
 
-        var transactions = _history.Transactions.Take(_appliedCount.._history.CommittedCount).ToList();
-        _appliedCount = _history.CommittedCount;
+        var transactions = _history.Transactions.Take(_appliedTransactionCount.._history.CommittedCount).ToList();
+        _appliedTransactionCount = _history.CommittedCount;
         _context.Effects.Send(Address.HostProcess, new TransactionsApplied(transactions, IsFullHistory: isRebuilt));
         foreach (var transaction in transactions)
         {
-            var response = _files.ApplyCommand(transaction.Command);
+            var response = _fileSystem.ApplyCommand(transaction.Command);
             if (_pendingRequests.Remove(transaction.RequestId, out var request))
             {
                 Respond(request.Client, response);

@@ -4,27 +4,27 @@ namespace Ordo.Classics.Core.Files;
 internal abstract record Message;
 
 /// <summary>A message of the bully election. It travels to the receiver's server port.</summary>
-internal abstract record ElectionMessage(ElectionRank Sender) : Message
+internal abstract record ElectionMessage(ElectionRank SenderRank) : Message
 {
     /// <summary>The <see cref="ZabHistory.ClusterId"/> of the sender.</summary>
     public long ClusterId { get; init; }
 }
 
 /// <summary>Starts an election.</summary>
-internal sealed record ElectionRequest(ElectionRank Sender) : ElectionMessage(Sender);
+internal sealed record ElectionRequest(ElectionRank SenderRank) : ElectionMessage(SenderRank);
 
 /// <summary>Answers an election: the sender ranks higher than the candidate.</summary>
-internal sealed record HigherRankResponse(ElectionRank Sender) : ElectionMessage(Sender);
+internal sealed record HigherRankResponse(ElectionRank SenderRank) : ElectionMessage(SenderRank);
 
 /// <summary>Answers an election: the sender ranks lower than the candidate.</summary>
-internal sealed record LowerRankResponse(ElectionRank Sender) : ElectionMessage(Sender);
+internal sealed record LowerRankResponse(ElectionRank SenderRank) : ElectionMessage(SenderRank);
 
 /// <summary>Announces that the sender has won.</summary>
-/// <param name="Sender">The winner.</param>
-/// <param name="IsEstablished">Whether a quorum already follows it.</param>
+/// <param name="SenderRank">The winner.</param>
+/// <param name="IsLeaderEstablished">Whether a quorum already follows it.</param>
 /// <param name="LeaderToken">The winner's <see cref="NodeContext.LeaderToken"/>.</param>
-internal sealed record CoordinatorMessage(ElectionRank Sender, bool IsEstablished, long LeaderToken)
-    : ElectionMessage(Sender);
+internal sealed record CoordinatorMessage(ElectionRank SenderRank, bool IsLeaderEstablished, long LeaderToken)
+    : ElectionMessage(SenderRank);
 
 /// <summary>
 /// A message from a follower to the leader. It travels on the follower's connection to the leader port.
@@ -32,14 +32,14 @@ internal sealed record CoordinatorMessage(ElectionRank Sender, bool IsEstablishe
 internal abstract record FollowerMessage : Message;
 
 /// <summary>Opens a session with the leader. This is CEPOCH in the Zab paper.</summary>
-/// <param name="Sender">The follower, and how recent its history is.</param>
+/// <param name="SenderRank">The follower, and how recent its history is.</param>
 /// <param name="SessionId">Distinguishes this session from the follower's earlier ones.</param>
 /// <param name="AcceptedEpoch">The last epoch that the follower has accepted, or 0.</param>
 /// <param name="CommittedCount">The number of transactions that the follower has committed.</param>
 /// <param name="CommittedChecksum">The checksum of those transactions.</param>
 /// <param name="LeaderToken">The token from the leader's <see cref="CoordinatorMessage"/> message.</param>
 internal sealed record FollowerInfo(
-    ElectionRank Sender,
+    ElectionRank SenderRank,
     long SessionId,
     long AcceptedEpoch,
     int CommittedCount,

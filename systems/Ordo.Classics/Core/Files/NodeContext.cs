@@ -21,7 +21,7 @@ internal sealed class NodeContext(int self, IReadOnlyList<int> servers, long lea
     public long LeaderToken => leaderToken;
 
     /// <summary>Decides which epochs of other servers are plausible. Using them up takes more than 30 years.</summary>
-    public RateLimitedCeiling EpochLimit { get; } = new(step: 1L << 32, interval: TimeSpan.FromSeconds(1));
+    public RateLimitedCeiling EpochJumpLimiter { get; } = new(step: 1L << 32, interval: TimeSpan.FromSeconds(1));
 
     public IReadOnlyList<int> Peers { get; } = [.. servers.Where(server => server != self)];
 

@@ -54,7 +54,7 @@ internal sealed class ZabLeader
     private readonly SortedDictionary<int, FollowerSession> _sessions = [];
 
     /// <summary>The initial history of the epoch, followed by the proposals of the epoch.</summary>
-    private readonly List<Transaction> _history;
+    private readonly List<Transaction> _epochTransactions;
     private readonly int _initialHistoryLength;
     private readonly Zxid _initialHistoryPosition;
 
@@ -73,8 +73,8 @@ internal sealed class ZabLeader
         _context = context;
         _ownHistory = ownHistory;
         _replayWindowBytes = replayWindowBytes;
-        _history = [.. ownHistory.Transactions];
-        _initialHistoryLength = _history.Count;
+        _epochTransactions = [.. ownHistory.Transactions];
+        _initialHistoryLength = _epochTransactions.Count;
         _initialHistoryPosition = ownHistory.Position;
         _committedCount = ownHistory.CommittedCount;
         NextTickAt = context.Now + HeartbeatInterval;
@@ -180,7 +180,7 @@ internal sealed class ZabLeader
 
         if (_phase == Phase.AwaitingQuorum)
         {
-            ProposeEpochToQuorum(); // The bootstrap delay may have ended.
+            ProposeEpochIfQuorumConnected(); // The bootstrap delay may have ended.
         }
     }
 
@@ -194,7 +194,7 @@ internal sealed class ZabLeader
         }
 
         OnDisconnected(server); // A new connection ends the previous session.
-        if (!_context.EpochLimit.TryAllow(info.AcceptedEpoch, _ownHistory.HighestEpoch, _context.Now))
+        if (!_context.EpochJumpLimiter.TryAllow(info.AcceptedEpoch, _ownHistory.HighestEpoch, _context.Now))
         {
             _context.Print($"LEADER: Ignoring server {server} for now, because its epoch is too far ahead");
             return;
@@ -222,11 +222,11 @@ internal sealed class ZabLeader
 
     private void OnFollowerBeforeQuorum(FollowerSession session)
     {
-        if (session.Info.Sender.HistoryPosition > _initialHistoryPosition)
+        if (session.FollowerInfo.SenderRank.HistoryPosition > _initialHistoryPosition)
         {
-            ResignationReason = $"server {session.Server} has a more recent history";
+            ResignationReason = $"server {session.ServerNumber} has a more recent history";
         }
-        else if (HasConflict(session))
+        else if (HasConflictingHistory(session))
         {
             RejectFollower(session);
         }
@@ -236,7 +236,7 @@ internal sealed class ZabLeader
         }
         else
         {
-            ProposeEpochToQuorum();
+            ProposeEpochIfQuorumConnected();
             if (_phase == Phase.AwaitingQuorum && IsNewCluster && _sessions.Count == _context.QuorumSize)
             {
                 _context.Print(
@@ -250,7 +250,7 @@ internal sealed class ZabLeader
     private void ReportEmptyFollower(FollowerSession session)
     {
         _context.Print(
-            $"LEADER: Server {session.Server} is new or has lost its data, so it cannot vote until a quorum of servers "
+            $"LEADER: Server {session.ServerNumber} is new or has lost its data, so it cannot vote until a quorum of servers "
                 + "with data has brought it up to date"
         );
         var emptyCount = _sessions.Values.Count(other => !CanVote(other));
@@ -284,7 +284,7 @@ internal sealed class ZabLeader
     }
 
     /// <summary>Sends NEWEPOCH once a quorum has connected. Every member of that quorum must acknowledge it.</summary>
-    private void ProposeEpochToQuorum()
+    private void ProposeEpochIfQuorumConnected()
     {
         var quorum = _sessions.Values.Where(CanVote).ToList();
         if (quorum.Count < _context.QuorumSize || (IsNewCluster && !CanBootstrap()))
@@ -292,12 +292,12 @@ internal sealed class ZabLeader
             return;
         }
 
-        _epoch = Math.Max(_ownHistory.HighestEpoch, quorum.Max(session => session.Info.AcceptedEpoch)) + 1;
+        _epoch = Math.Max(_ownHistory.HighestEpoch, quorum.Max(session => session.FollowerInfo.AcceptedEpoch)) + 1;
         _phase = Phase.Discovery;
         foreach (var session in quorum)
         {
             session.Stage = FollowerStage.EpochProposed;
-            _context.Send(session.Server, new NewEpoch(_epoch));
+            _context.Send(session.ServerNumber, new NewEpoch(_epoch));
         }
     }
 
@@ -320,20 +320,20 @@ internal sealed class ZabLeader
     /// after the discovery it contains everything that any server has committed. A conflict therefore proves that a
     /// quorum has lost data. A server that has only imported a file has not been part of a cluster.
     /// </remarks>
-    private bool HasConflict(FollowerSession session) =>
-        session.Info.Sender.HistoryPosition.Epoch > 0 && !HasCommittedPrefix(session);
+    private bool HasConflictingHistory(FollowerSession session) =>
+        session.FollowerInfo.SenderRank.HistoryPosition.Epoch > 0 && !HasCommittedPrefix(session);
 
     /// <summary>Whether this history starts with the transactions that the follower has committed.</summary>
     private bool HasCommittedPrefix(FollowerSession session) =>
-        _ownHistory.GetPrefixChecksum(session.Info.CommittedCount) == session.Info.CommittedChecksum;
+        _ownHistory.GetPrefixChecksum(session.FollowerInfo.CommittedCount) == session.FollowerInfo.CommittedChecksum;
 
     private void RejectFollower(FollowerSession session)
     {
         _context.Print(
-            $"LEADER: ERROR: Server {session.Server} has committed a different history. {ZabHistory.ConflictRecoveryHint}"
+            $"LEADER: ERROR: Server {session.ServerNumber} has committed a different history. {ZabHistory.ConflictRecoveryHint}"
         );
-        _context.Send(session.Server, new HistoryConflict());
-        _sessions.Remove(session.Server);
+        _context.Send(session.ServerNumber, new HistoryConflict());
+        _sessions.Remove(session.ServerNumber);
     }
 
     // Phase 2: synchronization. A follower that joins during the broadcast phase goes through it alone.
@@ -347,14 +347,14 @@ internal sealed class ZabLeader
     /// </remarks>
     private void AdmitFollower(FollowerSession session)
     {
-        if (HasConflict(session))
+        if (HasConflictingHistory(session))
         {
             RejectFollower(session);
         }
         else if (session.HasEmptyState && session.Stage != FollowerStage.EpochAccepted)
         {
             session.Stage = FollowerStage.AwaitingLeadershipConfirmation;
-            session.AwaitedHeartbeat = _heartbeatNumber + 1;
+            session.AwaitedHeartbeatNumber = _heartbeatNumber + 1;
         }
         else
         {
@@ -364,8 +364,8 @@ internal sealed class ZabLeader
 
     private void OnHeartbeatAck(FollowerSession session, long number)
     {
-        session.AcknowledgedHeartbeat = number;
-        if (session.Stage == FollowerStage.Replaying && number >= session.AwaitedHeartbeat)
+        session.AcknowledgedHeartbeatNumber = number;
+        if (session.Stage == FollowerStage.Replaying && number >= session.AwaitedHeartbeatNumber)
         {
             ContinueReplay(session);
         }
@@ -374,7 +374,11 @@ internal sealed class ZabLeader
             var waiting in _sessions.Values.Where(other => other.Stage == FollowerStage.AwaitingLeadershipConfirmation)
         )
         {
-            if (HasSynchronizedQuorum(follower => follower.AcknowledgedHeartbeat >= waiting.AwaitedHeartbeat))
+            if (
+                HasSynchronizedQuorum(follower =>
+                    follower.AcknowledgedHeartbeatNumber >= waiting.AwaitedHeartbeatNumber
+                )
+            )
             {
                 BeginReplay(waiting);
             }
@@ -385,15 +389,16 @@ internal sealed class ZabLeader
     private void BeginReplay(FollowerSession session)
     {
         session.Stage = FollowerStage.Replaying;
-        session.ReplayedCount = HasCommittedPrefix(session) ? session.Info.CommittedCount : 0;
-        var missingCount = _history.Count - session.ReplayedCount;
+        session.ReplayedTransactionCount = HasCommittedPrefix(session) ? session.FollowerInfo.CommittedCount : 0;
+        var missingCount = _epochTransactions.Count - session.ReplayedTransactionCount;
         if (missingCount > 0)
         {
-            var extent = session.ReplayedCount == 0 ? "ENTIRE HISTORY" : $"THE LAST {missingCount} TRANSACTIONS";
-            _context.Print($"LEADER: SENDING {extent} TO FOLLOWER {session.Server}");
+            var extent =
+                session.ReplayedTransactionCount == 0 ? "ENTIRE HISTORY" : $"THE LAST {missingCount} TRANSACTIONS";
+            _context.Print($"LEADER: SENDING {extent} TO FOLLOWER {session.ServerNumber}");
         }
 
-        _context.Send(session.Server, new HistoryReplay(session.ReplayedCount));
+        _context.Send(session.ServerNumber, new HistoryReplay(session.ReplayedTransactionCount));
         ContinueReplay(session);
     }
 
@@ -401,38 +406,41 @@ internal sealed class ZabLeader
     private void ContinueReplay(FollowerSession session)
     {
         var sentBytes = 0;
-        while (session.ReplayedCount < _history.Count && sentBytes < _replayWindowBytes)
+        while (session.ReplayedTransactionCount < _epochTransactions.Count && sentBytes < _replayWindowBytes)
         {
-            var transaction = _history[session.ReplayedCount] with { Origin = Transaction.ReplayOrigin };
-            var isCommitted = session.ReplayedCount < _committedCount;
+            var transaction = _epochTransactions[session.ReplayedTransactionCount] with
+            {
+                Origin = Transaction.ReplayOrigin,
+            };
+            var isCommitted = session.ReplayedTransactionCount < _committedCount;
             _context.Send(
-                session.Server,
+                session.ServerNumber,
                 isCommitted ? new TransactionCommit(transaction) : new TransactionProposal(transaction)
             );
             sentBytes += transaction.Command.Length + TransactionOverheadBytes;
-            session.ReplayedCount++;
+            session.ReplayedTransactionCount++;
         }
 
-        if (session.ReplayedCount < _history.Count)
+        if (session.ReplayedTransactionCount < _epochTransactions.Count)
         {
-            session.AwaitedHeartbeat = ++_heartbeatNumber;
-            _context.Send(session.Server, new Heartbeat(_heartbeatNumber));
+            session.AwaitedHeartbeatNumber = ++_heartbeatNumber;
+            _context.Send(session.ServerNumber, new Heartbeat(_heartbeatNumber));
         }
         else
         {
             session.Stage = FollowerStage.NewLeaderProposed;
-            _context.Send(session.Server, new NewLeader(_epoch, _committedCount));
+            _context.Send(session.ServerNumber, new NewLeader(_epoch, _committedCount));
         }
     }
 
     private void OnNewLeaderAck(FollowerSession session)
     {
         session.Stage = FollowerStage.Synchronized;
-        session.DurableTransactionCount = session.ReplayedCount;
+        session.DurableTransactionCount = session.ReplayedTransactionCount;
         AdvanceCommit();
         if (_phase == Phase.Broadcast)
         {
-            _context.Send(session.Server, new NewLeaderCommit(_epoch));
+            _context.Send(session.ServerNumber, new NewLeaderCommit(_epoch));
         }
         else if (HasSynchronizedQuorum(_ => true))
         {
@@ -445,21 +453,21 @@ internal sealed class ZabLeader
 
     private void Propose(TransactionRequest request)
     {
-        if (_history.Count - _committedCount >= MaxUncommittedTransactions)
+        if (_epochTransactions.Count - _committedCount >= MaxUncommittedTransactions)
         {
             return;
         }
 
-        var zxid = new Zxid(_epoch, _history.Count - _initialHistoryLength);
+        var zxid = new Zxid(_epoch, _epochTransactions.Count - _initialHistoryLength);
         var transaction = new Transaction(zxid, request.Command, request.Origin, request.RequestId);
-        _history.Add(transaction);
+        _epochTransactions.Add(transaction);
         Broadcast(new TransactionProposal(transaction), FollowerStage.NewLeaderProposed);
     }
 
     /// <summary>Followers log proposals in order, so an acknowledgment covers all earlier proposals too.</summary>
     private void OnTransactionAck(FollowerSession session, Zxid zxid)
     {
-        if (zxid.Epoch == _epoch && zxid.Counter < _history.Count - _initialHistoryLength)
+        if (zxid.Epoch == _epoch && zxid.Counter < _epochTransactions.Count - _initialHistoryLength)
         {
             session.DurableTransactionCount = _initialHistoryLength + (int)zxid.Counter + 1;
             AdvanceCommit();
@@ -470,7 +478,7 @@ internal sealed class ZabLeader
     {
         while (HasSynchronizedQuorum(session => session.DurableTransactionCount > _committedCount))
         {
-            Broadcast(new TransactionCommit(_history[_committedCount]), FollowerStage.NewLeaderProposed);
+            Broadcast(new TransactionCommit(_epochTransactions[_committedCount]), FollowerStage.NewLeaderProposed);
             _committedCount++;
         }
     }
@@ -482,7 +490,7 @@ internal sealed class ZabLeader
     {
         foreach (var session in _sessions.Values.Where(session => session.Stage >= minimumStage))
         {
-            _context.Send(session.Server, message);
+            _context.Send(session.ServerNumber, message);
         }
     }
 
@@ -507,8 +515,8 @@ internal sealed class ZabLeader
     /// <summary>What the leader knows about one connected follower.</summary>
     private sealed class FollowerSession(int server, FollowerInfo info, long openedAtHeartbeat)
     {
-        public int Server => server;
-        public FollowerInfo Info => info;
+        public int ServerNumber => server;
+        public FollowerInfo FollowerInfo => info;
         public long OpenedAtHeartbeatNumber => openedAtHeartbeat;
 
         /// <summary>Whether the follower has never accepted an epoch, as far as its disk shows.</summary>
@@ -518,14 +526,14 @@ internal sealed class ZabLeader
         public Instant LastSeenAt { get; set; }
 
         /// <summary>How much of the history the follower has once the replay so far has arrived.</summary>
-        public int ReplayedCount { get; set; }
+        public int ReplayedTransactionCount { get; set; }
 
         /// <summary>How much of the history is known to be durable on the follower.</summary>
         public int DurableTransactionCount { get; set; }
 
         /// <summary>The heartbeat that must be acknowledged before the replay starts or continues.</summary>
-        public long AwaitedHeartbeat { get; set; }
-        public long AcknowledgedHeartbeat { get; set; }
+        public long AwaitedHeartbeatNumber { get; set; }
+        public long AcknowledgedHeartbeatNumber { get; set; }
     }
 }
 
@@ -536,7 +544,7 @@ internal sealed class ZabFollower(NodeContext context, ZabHistory history, Coord
     private static readonly TimeSpan ConflictRetryDelay = TimeSpan.FromSeconds(5);
 
     private Phase _phase = Phase.Connecting;
-    private Instant _lastSeenAt = context.Now;
+    private Instant _leaderLastSeenAt = context.Now;
 
     private enum Phase
     {
@@ -548,7 +556,7 @@ internal sealed class ZabFollower(NodeContext context, ZabHistory history, Coord
         Broadcast,
     }
 
-    public int Leader => winner.Sender.Server;
+    public int Leader => winner.SenderRank.ServerNumber;
 
     /// <summary>Whether the leader is established and accepts requests from this follower.</summary>
     public bool IsReady => _phase == Phase.Broadcast;
@@ -556,9 +564,9 @@ internal sealed class ZabFollower(NodeContext context, ZabHistory history, Coord
     /// <summary>Why this server must stop following the leader, or null.</summary>
     public string? FailureReason { get; private set; }
 
-    public Instant NextTickAt => Leader == context.Self ? Instant.DistantFuture : _lastSeenAt + Timeout;
+    public Instant NextTickAt => Leader == context.Self ? Instant.DistantFuture : _leaderLastSeenAt + LeaderTimeout;
 
-    private TimeSpan Timeout =>
+    private TimeSpan LeaderTimeout =>
         _phase switch
         {
             Phase.Replay => ZabLeader.ReplayTimeout,
@@ -592,7 +600,7 @@ internal sealed class ZabFollower(NodeContext context, ZabHistory history, Coord
             return; // It was sent in an earlier session.
         }
 
-        _lastSeenAt = context.Now;
+        _leaderLastSeenAt = context.Now;
         switch (_phase, message)
         {
             case (Phase.Connecting, _):
@@ -662,7 +670,7 @@ internal sealed class ZabFollower(NodeContext context, ZabHistory history, Coord
     }
 
     private bool IsEpochPlausible(long epoch) =>
-        Leader == context.Self || context.EpochLimit.TryAllow(epoch, history.HighestEpoch, context.Now);
+        Leader == context.Self || context.EpochJumpLimiter.TryAllow(epoch, history.HighestEpoch, context.Now);
 
     /// <summary>A replay may replace an imported history, but nothing that was committed in a cluster.</summary>
     private bool CanTruncateTo(int count) =>

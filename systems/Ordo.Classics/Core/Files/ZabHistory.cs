@@ -15,11 +15,11 @@ internal sealed class ZabHistory
         + "move their data directories away, and start each server with the copy as its history file.";
 
     private readonly NodeContext _context;
-    private readonly ByteWriter _writer = new();
+    private readonly ByteWriter _recordWriter = new();
     private readonly List<Transaction> _transactions = [];
 
     /// <summary>Element n is the checksum of the first n transactions.</summary>
-    private readonly List<ulong> _checksums = [0];
+    private readonly List<ulong> _prefixChecksums = [0];
 
     /// <summary>The transactions of an unfinished replay. They have no effect until the replay is adopted.</summary>
     private List<Transaction> _replayedTransactions = [];
@@ -92,7 +92,7 @@ internal sealed class ZabHistory
     }
 
     /// <summary>Returns the checksum of the first transactions, or null if there are fewer.</summary>
-    public ulong? GetPrefixChecksum(int count) => count < _checksums.Count ? _checksums[count] : null;
+    public ulong? GetPrefixChecksum(int count) => count < _prefixChecksums.Count ? _prefixChecksums[count] : null;
 
     public void AcceptEpoch(long epoch) => WriteRecord(RecordKind.AcceptEpoch, epoch);
 
@@ -152,20 +152,20 @@ internal sealed class ZabHistory
 
     private void WriteRecord(RecordKind kind, long number)
     {
-        _writer.Clear();
-        _writer.WriteByte((byte)kind);
-        _writer.WriteVarInt64(number);
-        PersistAndApply(_writer.ToArray());
+        _recordWriter.Clear();
+        _recordWriter.WriteByte((byte)kind);
+        _recordWriter.WriteVarInt64(number);
+        PersistAndApply(_recordWriter.ToArray());
     }
 
     private void WriteRecord(RecordKind kind, Transaction transaction)
     {
-        _writer.Clear();
-        _writer.WriteByte((byte)kind);
+        _recordWriter.Clear();
+        _recordWriter.WriteByte((byte)kind);
         WriteTransactionContent(transaction);
-        _writer.WriteVarInt64(transaction.Origin);
-        _writer.WriteVarInt64(transaction.RequestId);
-        PersistAndApply(_writer.ToArray());
+        _recordWriter.WriteVarInt64(transaction.Origin);
+        _recordWriter.WriteVarInt64(transaction.RequestId);
+        PersistAndApply(_recordWriter.ToArray());
     }
 
     /// <summary>
@@ -173,11 +173,11 @@ internal sealed class ZabHistory
     /// </summary>
     private void WriteTransactionContent(Transaction transaction)
     {
-        _writer.WriteVarInt64(transaction.Zxid.Epoch);
-        _writer.WriteVarInt64(transaction.Zxid.Counter);
-        _writer.WriteString(transaction.Command.Operation);
-        _writer.WriteString(transaction.Command.FileName);
-        _writer.WriteString(transaction.Command.Text);
+        _recordWriter.WriteVarInt64(transaction.Zxid.Epoch);
+        _recordWriter.WriteVarInt64(transaction.Zxid.Counter);
+        _recordWriter.WriteString(transaction.Command.Operation);
+        _recordWriter.WriteString(transaction.Command.FileName);
+        _recordWriter.WriteString(transaction.Command.TextToAppend);
     }
 
     private void PersistAndApply(byte[] record)
@@ -235,7 +235,7 @@ internal sealed class ZabHistory
 
         var discardedCount = _transactions.Count - _replayPrefixLength;
         _transactions.RemoveRange(_replayPrefixLength, discardedCount);
-        _checksums.RemoveRange(_replayPrefixLength + 1, discardedCount);
+        _prefixChecksums.RemoveRange(_replayPrefixLength + 1, discardedCount);
         _replayedTransactions.ForEach(AddTransaction);
         _replayedTransactions = [];
         AcceptedEpoch = epoch;
@@ -244,9 +244,9 @@ internal sealed class ZabHistory
 
     private void AddTransaction(Transaction transaction)
     {
-        _writer.Clear();
+        _recordWriter.Clear();
         WriteTransactionContent(transaction);
-        _checksums.Add(Hash64.Compute(_writer.WrittenSpan, seed: _checksums[^1]));
+        _prefixChecksums.Add(Hash64.Compute(_recordWriter.WrittenSpan, seed: _prefixChecksums[^1]));
         _transactions.Add(transaction);
     }
 }

@@ -11,7 +11,8 @@ namespace Ordo.Classics.Core.Primary;
 /// <param name="node">The node to protect.</param>
 /// <param name="self">The number of this server.</param>
 /// <param name="storedState">The state from which the node starts.</param>
-internal sealed class CounterJumpFilter(INode<Message> node, int self, ServerState? storedState) : INode<Message>
+internal sealed class CounterJumpFilter(INode<Message> node, int self, PersistedServerState? storedState)
+    : INode<Message>
 {
     /// <summary>The highest number in a valid message. It is far enough from the end of 64 bits to add to.</summary>
     public const long MaxCounterValue = 4_000_000_000_000_000_000;
@@ -21,8 +22,8 @@ internal sealed class CounterJumpFilter(INode<Message> node, int self, ServerSta
 
     private static readonly TimeSpan WarningInterval = TimeSpan.FromSeconds(10);
 
-    private readonly RateLimitedCeiling _ceiling = new(MaxJump, NodeSettings.TickInterval);
-    private readonly long _highestStoredCounter = Math.Max(storedState?.View ?? 0, storedState?.LastId ?? 0);
+    private readonly RateLimitedCeiling _counterJumpLimiter = new(MaxJump, NodeSettings.TickInterval);
+    private readonly long _highestStoredCounter = Math.Max(storedState?.View ?? 0, storedState?.LastIssuedId ?? 0);
     private Instant _nextWarningAt = Instant.DistantPast;
 
     public Instant NextTickAt => node.NextTickAt;
@@ -32,18 +33,22 @@ internal sealed class CounterJumpFilter(INode<Message> node, int self, ServerSta
     public static long GetHighestCounter(Message message) =>
         message switch
         {
-            InsertIntoQueue m => m.View,
-            UpdateId m => Max(m.View, m.Id),
+            InsertIntoQueueMessage m => m.View,
+            UpdateIdMessage m => Max(m.View, m.Id),
             UpdateAck m => Max(m.View, m.Id, m.LastId),
             Prepare m => m.View,
             Promise m => Max(m.View, m.LastId),
             StatusResponse m => Max(m.View, m.LastId),
-            LegacyUpdateId m => m.Id,
+            LegacyUpdateIdMessage m => m.Id,
             JoinEpochMessage m => Max(m.Epoch.Number, m.Epoch.BaseId),
             MulticastRequest m => Max(m.Epoch.Number, m.Epoch.BaseId, m.LogicalTime),
             MulticastRequestAck m => Max(m.Epoch.Number, m.Epoch.BaseId, m.LogicalTime, m.Clock),
             IdIssuedResponse m => m.Id,
-            GetIdRequest or UnavailableResponse or StatusRequest or LegacyServerDetected or LegacyInsertIntoQueue => 0,
+            GetIdRequest
+            or UnavailableResponse
+            or StatusRequest
+            or LegacyServerDetected
+            or LegacyInsertIntoQueueMessage => 0,
             _ => throw new ArgumentException($"The numbers in {message} are unknown.", nameof(message)),
         };
 
@@ -52,7 +57,7 @@ internal sealed class CounterJumpFilter(INode<Message> node, int self, ServerSta
     public void Receive(Address from, Message message, Instant now, Effects<Message> effects)
     {
         var number = GetHighestCounter(message);
-        if (_ceiling.TryAllow(number, _highestStoredCounter, now))
+        if (_counterJumpLimiter.TryAllow(number, _highestStoredCounter, now))
         {
             node.Receive(from, message, now, effects);
         }

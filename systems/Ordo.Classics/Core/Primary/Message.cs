@@ -13,18 +13,23 @@ internal sealed record IdIssuedResponse(long Id) : Message;
 internal sealed record UnavailableResponse(string Reason) : Message;
 
 /// <summary>A backup forwards a client request to the primary.</summary>
-internal sealed record InsertIntoQueue(long View, long RequestId) : Message;
+internal sealed record InsertIntoQueueMessage(long View, long RequestId) : Message;
 
 /// <summary>The primary broadcasts a new value. Without requests, the message is a heartbeat.</summary>
 /// <param name="View">The primary's view.</param>
 /// <param name="Id">The new value, which is the ID of the last request.</param>
-/// <param name="Requester">The server at which the clients wait.</param>
+/// <param name="RequestingServer">The server at which the clients wait.</param>
 /// <param name="RequestIds">The requests that get the consecutive IDs up to <paramref name="Id"/>.</param>
 /// <param name="IsCommitted">Whether a quorum has stored the value, so that the clients may be answered.</param>
-internal sealed record UpdateId(long View, long Id, int Requester, IReadOnlyList<long> RequestIds, bool IsCommitted)
-    : Message
+internal sealed record UpdateIdMessage(
+    long View,
+    long Id,
+    int RequestingServer,
+    IReadOnlyList<long> RequestIds,
+    bool IsCommitted
+) : Message
 {
-    public long FirstId => Id - RequestIds.Count + 1;
+    public long FirstIssuedId => Id - RequestIds.Count + 1;
 }
 
 /// <summary>A backup has stored an update. With a newer view, the message rejects the update instead.</summary>
@@ -44,17 +49,17 @@ internal sealed record Promise(long View, long LastId) : Message;
 internal sealed record StatusRequest(long Incarnation) : Message;
 
 /// <summary>The response to a <see cref="StatusRequest"/>.</summary>
-internal sealed record StatusResponse(long Incarnation, bool HasState, bool HasPrimary, long View, long LastId)
+internal sealed record StatusResponse(long Incarnation, bool HasStoredState, bool HasPrimary, long View, long LastId)
     : Message;
 
 /// <summary>The host has found that the sender supports only the two published methods.</summary>
 internal sealed record LegacyServerDetected : Message;
 
 /// <summary>The published <c>insert_into_queue</c>, which has no view and no request ID.</summary>
-internal sealed record LegacyInsertIntoQueue : Message;
+internal sealed record LegacyInsertIntoQueueMessage : Message;
 
 /// <summary>The published <c>update_id</c>, which has no view and no request ID.</summary>
-internal sealed record LegacyUpdateId(long Id, int Requester) : Message;
+internal sealed record LegacyUpdateIdMessage(long Id, int RequestingServer) : Message;
 
 /// <summary>One uninterrupted run of the multicast algorithm.</summary>
 /// <param name="Number">Increases with every new epoch.</param>
@@ -77,11 +82,11 @@ internal abstract record FifoMessage(Epoch Epoch, long SequenceNumber) : EpochMe
 internal sealed record MulticastRequest(Epoch Epoch, long SequenceNumber, long LogicalTime, long RequestId)
     : FifoMessage(Epoch, SequenceNumber);
 
-/// <summary>Acknowledges the request that <paramref name="Requester"/> multicast at <paramref name="LogicalTime"/>.</summary>
+/// <summary>Acknowledges the request that <paramref name="RequestingServer"/> multicast at <paramref name="LogicalTime"/>.</summary>
 internal sealed record MulticastRequestAck(
     Epoch Epoch,
     long SequenceNumber,
     long Clock,
     long LogicalTime,
-    int Requester
+    int RequestingServer
 ) : FifoMessage(Epoch, SequenceNumber);

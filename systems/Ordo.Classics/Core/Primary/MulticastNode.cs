@@ -21,10 +21,10 @@ namespace Ordo.Classics.Core.Primary;
 /// reservations. An ID is delivered only after all servers have reserved it, so no later epoch can repeat it.
 /// </para>
 /// </remarks>
-internal sealed class MulticastNode(NodeSettings settings, ServerState? storedState) : INode<Message>
+internal sealed class MulticastNode(NodeSettings settings, PersistedServerState? storedState) : INode<Message>
 {
     /// <summary>How many of its own requests a server multicasts before the first of them is delivered.</summary>
-    private const int MaxInFlight = 64;
+    private const int MaxInFlightRequests = 64;
 
     private const int MaxHoldBackQueueLength = 16_384;
 
@@ -40,10 +40,10 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? storedSt
     private Instant _lastProgressAt;
 
     /// <summary>The ID of the last delivered request.</summary>
-    private long _lastId = storedState?.LastId ?? 0;
+    private long _lastDeliveredId = storedState?.LastIssuedId ?? 0;
 
     /// <summary>How many servers were missing when this server last reported them in this epoch.</summary>
-    private int _reportedMissingCount;
+    private int _reportedMissingPeerCount;
 
     private bool _isReady;
     private bool _hasReportedLegacyServer;
@@ -53,7 +53,7 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? storedSt
     private int Self => settings.ServerNumber;
 
     /// <summary>The highest ID that any server can have delivered, given what this one has acknowledged.</summary>
-    private long HighestReservedId => _lastId + _multicast.HoldBackQueue.Count;
+    private long HighestReservedId => _lastDeliveredId + _multicast.HoldBackQueue.Count;
 
     private IEnumerable<int> MissingPeers => settings.Peers.Where(peer => !_nextSequenceByPeer.ContainsKey(peer));
 
@@ -170,7 +170,9 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? storedSt
         {
             case MulticastRequest request:
                 var timestamp = new LamportTimestamp(request.LogicalTime, sender);
-                var clock = _multicast.ReceiveMessage(new MulticastMessage<long>(timestamp, request.RequestId)).Clock;
+                var clock = _multicast
+                    .ReceiveMessage(new MulticastMessage<long>(timestamp, request.RequestId))
+                    .LamportClock;
                 PersistState(effects);
                 SendToPeers(
                     new MulticastRequestAck(_epoch, _nextSequence++, clock, request.LogicalTime, sender),
@@ -178,7 +180,7 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? storedSt
                 );
                 break;
             case MulticastRequestAck ack:
-                var acknowledged = new LamportTimestamp(ack.LogicalTime, ack.Requester);
+                var acknowledged = new LamportTimestamp(ack.LogicalTime, ack.RequestingServer);
                 _multicast.ReceiveAck(new MulticastAck(sender, ack.Clock, acknowledged));
                 break;
         }
@@ -207,7 +209,7 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? storedSt
         }
 
         if (
-            _inFlightCount == MaxInFlight
+            _inFlightCount == MaxInFlightRequests
             || _pendingRequests.All.FirstOrDefault(candidate => candidate.SentAt is null) is not { } request
         )
         {
@@ -228,12 +230,12 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? storedSt
         {
             _lastProgressAt = now;
             effects.Print($"Server {Self} delivered request {message.Timestamp} of epoch {_epoch.Number}");
-            effects.Print($"Updated id from {_lastId} to {_lastId + 1} on server {Self}");
-            _lastId++;
+            effects.Print($"Updated id from {_lastDeliveredId} to {_lastDeliveredId + 1} on server {Self}");
+            _lastDeliveredId++;
             if (message.Timestamp.Sender == Self)
             {
                 _inFlightCount--;
-                _pendingRequests.Respond(message.Payload, new IdIssuedResponse(_lastId), effects);
+                _pendingRequests.Respond(message.Payload, new IdIssuedResponse(_lastDeliveredId), effects);
             }
         }
     }
@@ -248,13 +250,13 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? storedSt
         _nextSequenceByPeer.Clear();
         _nextSequence = 0;
         _inFlightCount = 0;
-        _reportedMissingCount = 0;
+        _reportedMissingPeerCount = 0;
         foreach (var request in _pendingRequests.All)
         {
             request.SentAt = null;
         }
 
-        SkipToEpochBase(effects);
+        SkipIdsOfEarlierEpochs(effects);
 
         // An empty directory stays empty until there is an ID to store, so that it is not mistaken for a valid copy.
         if (storedState is not null || HighestReservedId > 0)
@@ -277,12 +279,12 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? storedSt
     private void ReportMissingPeers(Effects<Message> effects)
     {
         var missing = MissingPeers.ToList();
-        if (missing.Count == 0 || missing.Count == _reportedMissingCount || !_pendingRequests.All.Any())
+        if (missing.Count == 0 || missing.Count == _reportedMissingPeerCount || !_pendingRequests.All.Any())
         {
             return;
         }
 
-        _reportedMissingCount = missing.Count;
+        _reportedMissingPeerCount = missing.Count;
         var servers = missing is [var missingServer]
             ? $"server {missingServer}"
             : $"servers {string.Join(", ", missing)}";
@@ -290,22 +292,27 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? storedSt
     }
 
     /// <summary>Passes over the IDs of earlier epochs. Another server may or may not have delivered them.</summary>
-    private void SkipToEpochBase(Effects<Message> effects)
+    private void SkipIdsOfEarlierEpochs(Effects<Message> effects)
     {
-        if (_epoch.BaseId <= _lastId)
+        if (_epoch.BaseId <= _lastDeliveredId)
         {
             return;
         }
 
-        var first = _lastId + 1;
+        var first = _lastDeliveredId + 1;
         var ids = first == _epoch.BaseId ? $"ID {first}" : $"IDs {first} to {_epoch.BaseId}";
         effects.Print($"Server {Self} skipped {ids}, which an interrupted epoch may have issued on another server");
-        _lastId = _epoch.BaseId;
+        _lastDeliveredId = _epoch.BaseId;
     }
 
     private void PersistState(Effects<Message> effects) =>
         effects.PersistSnapshot(
-            new ServerState(OrderingProtocol.Multicast, settings.ServerCount, _epoch.Number, HighestReservedId).Encode()
+            new PersistedServerState(
+                OrderingProtocol.Multicast,
+                settings.ServerCount,
+                _epoch.Number,
+                HighestReservedId
+            ).Encode()
         );
 
     private void SendToPeers(Message message, Effects<Message> effects)

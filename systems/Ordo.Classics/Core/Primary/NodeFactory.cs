@@ -3,7 +3,11 @@ namespace Ordo.Classics.Core.Primary;
 internal static class NodeFactory
 {
     /// <summary>Creates the state machine of one server.</summary>
-    public static INode<Message> Create(OrderingProtocol protocol, NodeSettings settings, ServerState? storedState)
+    public static INode<Message> Create(
+        OrderingProtocol protocol,
+        NodeSettings settings,
+        PersistedServerState? storedState
+    )
     {
         INode<Message> node =
             protocol == OrderingProtocol.Primary

@@ -11,10 +11,10 @@ internal sealed class PendingRequestTable(NodeSettings settings)
 {
     public const int MaxRequests = 10_000;
 
-    private static readonly TimeSpan MinTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MinRequestTimeout = TimeSpan.FromSeconds(10);
 
     private readonly SortedDictionary<long, PendingRequest> _requests = [];
-    private readonly TimeSpan _timeout = MinTimeout + (2 * settings.FailureTimeout);
+    private readonly TimeSpan _requestTimeout = MinRequestTimeout + (2 * settings.FailureTimeout);
     private long _lastRequestId = settings.Incarnation;
 
     public IEnumerable<PendingRequest> All => _requests.Values;
@@ -32,7 +32,7 @@ internal sealed class PendingRequestTable(NodeSettings settings)
             return null;
         }
 
-        var request = new PendingRequest(++_lastRequestId, client, now + _timeout);
+        var request = new PendingRequest(++_lastRequestId, client, now + _requestTimeout);
         _requests.Add(request.Id, request);
         return request;
     }
@@ -52,7 +52,8 @@ internal sealed class PendingRequestTable(NodeSettings settings)
     {
         foreach (var request in All.TakeWhile(request => request.ExpiresAt <= now).ToList())
         {
-            var reason = $"Server {settings.ServerNumber} got no ID within {_timeout.TotalSeconds} seconds. {hint}";
+            var reason =
+                $"Server {settings.ServerNumber} got no ID within {_requestTimeout.TotalSeconds} seconds. {hint}";
             Respond(request.Id, new UnavailableResponse(reason), effects);
         }
     }

@@ -18,7 +18,7 @@ internal sealed partial class PrimaryBackupNode
     private long _legacyRequestCount;
 
     /// <summary>The ID in the latest update of a legacy primary, whether or not it was applied.</summary>
-    private long _previousLegacyId;
+    private long _lastIdFromLegacyPrimary;
 
     /// <summary>Tracks the legacy servers. It returns true if the message needs no further handling.</summary>
     private bool TryHandleLegacyMessage(int sender, Message message, Instant now, Effects<Message> effects)
@@ -28,10 +28,10 @@ internal sealed partial class PrimaryBackupNode
             case LegacyServerDetected:
                 OnLegacyServerDetected(sender, now, effects);
                 return true;
-            case LegacyInsertIntoQueue:
+            case LegacyInsertIntoQueueMessage:
                 EnqueueRequest(sender, ++_legacyRequestCount, now, effects);
                 return true;
-            case LegacyUpdateId update when _role == Role.BackupOfLegacyPrimary:
+            case LegacyUpdateIdMessage update when _role == Role.BackupOfLegacyPrimary:
                 OnLegacyUpdateId(update, now, effects);
                 return true;
             case UpdateAck when _legacyServers.Contains(sender):
@@ -56,7 +56,13 @@ internal sealed partial class PrimaryBackupNode
         }
 
         // A legacy server cannot respond to a probe or promise a view. This takes the place of its response.
-        var status = new StatusResponse(settings.Incarnation, HasState: true, HasPrimary: false, View: 0, LastId: 0);
+        var status = new StatusResponse(
+            settings.Incarnation,
+            HasStoredState: true,
+            HasPrimary: false,
+            View: 0,
+            LastId: 0
+        );
         if (_role == Role.Candidate && Self == InitialPrimary)
         {
             OnPromise(server, new Promise(_view, LastId: 0), now, effects);
@@ -82,15 +88,15 @@ internal sealed partial class PrimaryBackupNode
     }
 
     /// <summary>The update does not say which request it is for, so the oldest one gets the ID.</summary>
-    private void OnLegacyUpdateId(LegacyUpdateId update, Instant now, Effects<Message> effects)
+    private void OnLegacyUpdateId(LegacyUpdateIdMessage update, Instant now, Effects<Message> effects)
     {
-        var request = update.Requester == Self ? _pendingRequests.All.FirstOrDefault() : null;
+        var request = update.RequestingServer == Self ? _pendingRequests.All.FirstOrDefault() : null;
 
         // A legacy primary counts in steps of one and never skips ahead to a backup's value. After one stray update
         // with a high ID, all real IDs would look like repeats. A jump therefore counts only once the next update
         // continues from it. If the jump was real, the request that it was for needs another ID.
-        var isUnconfirmedJump = update.Id > _lastId + 1 && update.Id != _previousLegacyId + 1;
-        _previousLegacyId = update.Id;
+        var isUnconfirmedJump = update.Id > _lastIssuedId + 1 && update.Id != _lastIdFromLegacyPrimary + 1;
+        _lastIdFromLegacyPrimary = update.Id;
         if (isUnconfirmedJump)
         {
             if (request is not null)
@@ -103,13 +109,13 @@ internal sealed partial class PrimaryBackupNode
 
         // A legacy primary starts from 0 again when it restarts. This server does not pass the repeated IDs on.
         Message response =
-            update.Id > _lastId
+            update.Id > _lastIssuedId
                 ? new IdIssuedResponse(update.Id)
                 : new UnavailableResponse(
-                    $"The primary issued ID {update.Id}, but server {Self} has already seen ID {_lastId}. "
+                    $"The primary issued ID {update.Id}, but server {Self} has already seen ID {_lastIssuedId}. "
                         + "To accept repeated IDs, delete the data directory of this server."
                 );
-        RaiseLastId(update.Id, effects);
+        RaiseLastIssuedId(update.Id, effects);
         if (request is not null)
         {
             _pendingRequests.Respond(request.Id, response, effects);

@@ -6,8 +6,8 @@ namespace Ordo.Classics.Core.Primary;
 /// <remarks>
 /// <para>
 /// The broadcast follows Rushikesh Pharate, "Distributed Sequencer" (Indiana University, 2023). A backup forwards each
-/// client request to the primary (<see cref="InsertIntoQueue"/>). The primary increments its value and updates every
-/// server (<see cref="UpdateId"/>), the requesting server last. That server then answers its client.
+/// client request to the primary (<see cref="InsertIntoQueueMessage"/>). The primary increments its value and updates every
+/// server (<see cref="UpdateIdMessage"/>), the requesting server last. That server then answers its client.
 /// </para>
 /// <para>
 /// Failover uses the numbered views of Liskov and Cowling, "Viewstamped Replication Revisited" (2012), and starts a
@@ -24,7 +24,8 @@ namespace Ordo.Classics.Core.Primary;
 /// number that only grows. The price is that an ID is skipped if its broadcast is interrupted.
 /// </para>
 /// </remarks>
-internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerState? storedState) : INode<Message>
+internal sealed partial class PrimaryBackupNode(NodeSettings settings, PersistedServerState? storedState)
+    : INode<Message>
 {
     private readonly PendingRequestTable _pendingRequests = new(settings);
 
@@ -44,7 +45,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
     private PendingBroadcast? _pendingBroadcast;
 
     private long _view = storedState?.View ?? 0;
-    private long _lastId = storedState?.LastId ?? 0;
+    private long _lastIssuedId = storedState?.LastIssuedId ?? 0;
     private bool _hasStoredState = storedState is not null;
 
     private Role _role;
@@ -53,7 +54,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
     private Instant _timeoutStartedAt;
 
     private bool _isReady;
-    private bool _hasReportedWaiting;
+    private bool _hasPrintedWaitingMessage;
     private bool _hasReportedAllConnected;
 
     private enum Role
@@ -62,7 +63,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         Recovering,
 
         /// <summary>The server knows no primary and probes the others.</summary>
-        Searching,
+        SearchingForPrimary,
 
         /// <summary>The server collects promises for a view of its own.</summary>
         Candidate,
@@ -117,10 +118,10 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
                 // Only a status may show that the first view has started. If this server joined a forged view, the
                 // servers of a new cluster that are still empty would wait forever for copies of their data.
                 break;
-            case InsertIntoQueue insert when insert.View == _view:
+            case InsertIntoQueueMessage insert when insert.View == _view:
                 EnqueueRequest(sender, insert.RequestId, now, effects);
                 break;
-            case UpdateId update when sender == GetViewOwner(update.View):
+            case UpdateIdMessage update when sender == GetViewOwner(update.View):
                 OnUpdateId(sender, update, now, effects);
                 break;
             case UpdateAck ack:
@@ -156,7 +157,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         var hasTimedOut = now - _timeoutStartedAt >= settings.FailureTimeout;
         switch (_role)
         {
-            case Role.Recovering or Role.Searching:
+            case Role.Recovering or Role.SearchingForPrimary:
                 SendToPeers(new StatusRequest(settings.Incarnation), effects);
                 EvaluatePeerStatuses(now, effects);
                 break;
@@ -192,11 +193,11 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
                 break;
             case Role.Backup:
                 request.SentAt = now;
-                effects.Send(Address.ForNode(GetViewOwner(_view)), new InsertIntoQueue(_view, request.Id));
+                effects.Send(Address.ForNode(GetViewOwner(_view)), new InsertIntoQueueMessage(_view, request.Id));
                 break;
             case Role.BackupOfLegacyPrimary:
                 request.SentAt = now;
-                effects.Send(Address.ForNode(InitialPrimary), new LegacyInsertIntoQueue());
+                effects.Send(Address.ForNode(InitialPrimary), new LegacyInsertIntoQueueMessage());
                 break;
         }
     }
@@ -221,7 +222,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         var acceptsRequests = _role is Role.Primary or Role.Candidate;
         var isInBroadcast =
             _pendingBroadcast?.Update is { } update
-            && update.Requester == requester
+            && update.RequestingServer == requester
             && update.RequestIds.Contains(requestId);
         if (acceptsRequests && !isInBroadcast && _requestQueue.TryEnqueue(requester, requestId))
         {
@@ -252,7 +253,13 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
 
     private void StartBroadcast(int requester, IReadOnlyList<long> requestIds, Instant now, Effects<Message> effects)
     {
-        var update = new UpdateId(_view, _lastId + requestIds.Count, requester, requestIds, IsCommitted: false);
+        var update = new UpdateIdMessage(
+            _view,
+            _lastIssuedId + requestIds.Count,
+            requester,
+            requestIds,
+            IsCommitted: false
+        );
         ApplyUpdate(update, effects);
         _pendingBroadcast = new PendingBroadcast(update, now) { StoredByServers = { Self } };
         foreach (var backup in settings.Peers.Where(backup => backup != requester && !_downServers.Contains(backup)))
@@ -264,11 +271,11 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
 
     // The broadcast, step 3: each backup stores the update. The requesting server also answers its clients.
 
-    private void OnUpdateId(int primary, UpdateId update, Instant now, Effects<Message> effects)
+    private void OnUpdateId(int primary, UpdateIdMessage update, Instant now, Effects<Message> effects)
     {
         if (update.View < _view)
         {
-            effects.Send(Address.ForNode(primary), new UpdateAck(_view, Id: 0, _lastId));
+            effects.Send(Address.ForNode(primary), new UpdateAck(_view, Id: 0, _lastIssuedId));
             return;
         }
 
@@ -281,24 +288,24 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         }
         else
         {
-            effects.Send(Address.ForNode(primary), new UpdateAck(_view, update.Id, _lastId));
+            effects.Send(Address.ForNode(primary), new UpdateAck(_view, update.Id, _lastIssuedId));
         }
     }
 
-    private void ApplyUpdate(UpdateId update, Effects<Message> effects)
+    private void ApplyUpdate(UpdateIdMessage update, Effects<Message> effects)
     {
         // A server that has missed updates first jumps to the value before this one.
-        for (var id = update.FirstId - 1; id <= update.Id; id++)
+        for (var id = update.FirstIssuedId - 1; id <= update.Id; id++)
         {
-            RaiseLastId(id, effects);
+            RaiseLastIssuedId(id, effects);
         }
     }
 
-    private void RespondToClients(UpdateId update, Effects<Message> effects)
+    private void RespondToClients(UpdateIdMessage update, Effects<Message> effects)
     {
         foreach (var (index, requestId) in update.RequestIds.Index())
         {
-            _pendingRequests.Respond(requestId, new IdIssuedResponse(update.FirstId + index), effects);
+            _pendingRequests.Respond(requestId, new IdIssuedResponse(update.FirstIssuedId + index), effects);
         }
     }
 
@@ -322,7 +329,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
 
         // A backup can be ahead because of an interrupted broadcast in an earlier view. Values never decrease, so the
         // primary skips ahead. That value is not an acknowledgment, because it may be older than the current request.
-        RaiseLastId(ack.LastId, effects);
+        RaiseLastIssuedId(ack.LastId, effects);
         if (_pendingBroadcast is not null && ack.Id == _pendingBroadcast.Update.Id)
         {
             _pendingBroadcast.StoredByServers.Add(backup);
@@ -339,32 +346,32 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         }
 
         var update = broadcast.Update;
-        if (_legacyServers.Contains(update.Requester))
+        if (_legacyServers.Contains(update.RequestingServer))
         {
-            broadcast.StoredByServers.Add(update.Requester); // It answers its client as soon as it gets the update.
+            broadcast.StoredByServers.Add(update.RequestingServer); // It answers its client as soon as it gets the update.
         }
 
         if (broadcast.StoredByServers.Count < settings.QuorumSize)
         {
             // The requesting server is needed for the quorum. It gets the update now, but must not answer yet. If it
             // counted itself, it could rely on a copy that the primary has lost with its disk in the meantime.
-            if (update.Requester != Self && !broadcast.WasSentToRequester)
+            if (update.RequestingServer != Self && !broadcast.WasSentToRequester)
             {
                 broadcast.WasSentToRequester = true;
-                effects.Send(Address.ForNode(update.Requester), update);
+                effects.Send(Address.ForNode(update.RequestingServer), update);
             }
 
             return false;
         }
 
         PrintReadyMessage(effects);
-        if (update.Requester == Self)
+        if (update.RequestingServer == Self)
         {
             RespondToClients(update, effects);
         }
         else
         {
-            effects.Send(Address.ForNode(update.Requester), update with { IsCommitted = true });
+            effects.Send(Address.ForNode(update.RequestingServer), update with { IsCommitted = true });
         }
 
         return true;
@@ -388,11 +395,11 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
     {
         foreach (var backup in settings.Peers)
         {
-            var heartbeat = new UpdateId(_view, _lastId, Self, RequestIds: [], IsCommitted: false);
+            var heartbeat = new UpdateIdMessage(_view, _lastIssuedId, Self, RequestIds: [], IsCommitted: false);
             if (_pendingBroadcast is { Update: var update })
             {
-                var mustWait = backup == update.Requester && !_pendingBroadcast.WasSentToRequester;
-                heartbeat = mustWait ? heartbeat with { Id = update.FirstId - 1 } : update;
+                var mustWait = backup == update.RequestingServer && !_pendingBroadcast.WasSentToRequester;
+                heartbeat = mustWait ? heartbeat with { Id = update.FirstIssuedId - 1 } : update;
             }
 
             effects.Send(Address.ForNode(backup), heartbeat);
@@ -404,29 +411,29 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
 
     private void StartPrimarySearch(Instant now, Effects<Message> effects)
     {
-        EnterRole(_view == 0 ? Role.Recovering : Role.Searching, now);
+        EnterRole(_view == 0 ? Role.Recovering : Role.SearchingForPrimary, now);
         SendToPeers(new StatusRequest(settings.Incarnation), effects);
         EvaluatePeerStatuses(now, effects);
     }
 
     private void OnStatusRequest(int sender, StatusRequest probe, Effects<Message> effects)
     {
-        var hasPrimary = _role is not (Role.Recovering or Role.Searching);
+        var hasPrimary = _role is not (Role.Recovering or Role.SearchingForPrimary);
         effects.Send(
             Address.ForNode(sender),
-            new StatusResponse(probe.Incarnation, _hasStoredState, hasPrimary, _view, _lastId)
+            new StatusResponse(probe.Incarnation, _hasStoredState, hasPrimary, _view, _lastIssuedId)
         );
     }
 
     private void OnStatusResponse(int sender, StatusResponse status, Instant now, Effects<Message> effects)
     {
-        if (_role is not (Role.Recovering or Role.Searching))
+        if (_role is not (Role.Recovering or Role.SearchingForPrimary))
         {
             return;
         }
 
         _peerStatuses[sender] = status;
-        if (status.HasState)
+        if (status.HasStoredState)
         {
             _downServers.Remove(sender);
         }
@@ -446,8 +453,8 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         }
 
         var countWithoutPrimary =
-            1 + _peerStatuses.Values.Count(status => status is { HasState: true, HasPrimary: false });
-        if (_role == Role.Searching && countWithoutPrimary >= settings.QuorumSize && ShouldTakeOver(now))
+            1 + _peerStatuses.Values.Count(status => status is { HasStoredState: true, HasPrimary: false });
+        if (_role == Role.SearchingForPrimary && countWithoutPrimary >= settings.QuorumSize && ShouldTakeOver(now))
         {
             StartView(now, effects);
         }
@@ -483,7 +490,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         JoinView(view, effects);
         EnterRole(Role.Candidate, now);
         SendToPeers(new Prepare(view), effects);
-        OnPromise(Self, new Promise(view, _lastId), now, effects);
+        OnPromise(Self, new Promise(view, _lastIssuedId), now, effects);
     }
 
     private void OnPrepare(int candidate, Prepare prepare, Instant now, Effects<Message> effects)
@@ -491,7 +498,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         if (prepare.View >= _view)
         {
             FollowPrimary(prepare.View, now, effects);
-            effects.Send(Address.ForNode(candidate), new Promise(_view, _lastId));
+            effects.Send(Address.ForNode(candidate), new Promise(_view, _lastIssuedId));
         }
     }
 
@@ -504,7 +511,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
 
         _downServers.Remove(sender);
         _promisedServers.Add(sender);
-        RaiseLastId(promise.LastId, effects);
+        RaiseLastIssuedId(promise.LastId, effects);
         if (_promisedServers.Count < settings.QuorumSize)
         {
             return;
@@ -546,13 +553,13 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         if (_hasStoredState && statuses.Any(status => status.View > 0))
         {
             // This server has lost nothing. It has only missed the start of the first view.
-            _role = Role.Searching;
+            _role = Role.SearchingForPrimary;
             _timeoutStartedAt = now;
             return;
         }
 
         var isNewCluster = statuses.All(status => status.View == 0);
-        var survivorCount = _peerStatuses.Count(peer => peer.Value.HasState && CanRestoreStateFrom(peer.Key));
+        var survivorCount = _peerStatuses.Count(peer => peer.Value.HasStoredState && CanRestoreStateFrom(peer.Key));
         var hasEnoughCopies =
             isNewCluster || survivorCount >= NodeSettings.GetMinSizeToOverlapEveryQuorum(settings.ServerCount);
         if (statuses.Count < settings.Peers.Count || !(_hasStoredState || hasEnoughCopies))
@@ -566,24 +573,24 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
             _hasStoredState = true;
             PersistState(effects);
             JoinView(statuses.Select(status => status.View).DefaultIfEmpty().Max(), effects);
-            RaiseLastId(statuses.Select(status => status.LastId).DefaultIfEmpty().Max(), effects);
+            RaiseLastIssuedId(statuses.Select(status => status.LastId).DefaultIfEmpty().Max(), effects);
             SendToPeers(new StatusRequest(settings.Incarnation), effects);
         }
 
         // The first view starts only when every server has state. Otherwise the slower servers of a new cluster would
         // see a view, and conclude that they have lost their disks.
-        if (_view > 0 || statuses.All(status => status.HasState))
+        if (_view > 0 || statuses.All(status => status.HasStoredState))
         {
-            _role = Role.Searching;
+            _role = Role.SearchingForPrimary;
             _timeoutStartedAt = now;
         }
     }
 
     private void PrintWaitingMessage(Instant now, Effects<Message> effects)
     {
-        if (!_hasReportedWaiting && !_hasStoredState && now - _timeoutStartedAt >= 5 * settings.FailureTimeout)
+        if (!_hasPrintedWaitingMessage && !_hasStoredState && now - _timeoutStartedAt >= 5 * settings.FailureTimeout)
         {
-            _hasReportedWaiting = true;
+            _hasPrintedWaitingMessage = true;
             effects.Print(
                 $"Server {Self} has no data. It waits until all other servers respond, and until either all are new "
                     + $"or {NodeSettings.GetMinSizeToOverlapEveryQuorum(settings.ServerCount)} of them have their data"
@@ -612,19 +619,19 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         }
     }
 
-    private void RaiseLastId(long id, Effects<Message> effects)
+    private void RaiseLastIssuedId(long id, Effects<Message> effects)
     {
-        if (id > _lastId)
+        if (id > _lastIssuedId)
         {
-            effects.Print($"Updated id from {_lastId} to {id} on server {Self}");
-            _lastId = id;
+            effects.Print($"Updated id from {_lastIssuedId} to {id} on server {Self}");
+            _lastIssuedId = id;
             PersistState(effects);
         }
     }
 
     private void PersistState(Effects<Message> effects) =>
         effects.PersistSnapshot(
-            new ServerState(OrderingProtocol.Primary, settings.ServerCount, _view, _lastId).Encode()
+            new PersistedServerState(OrderingProtocol.Primary, settings.ServerCount, _view, _lastIssuedId).Encode()
         );
 
     private void MarkBackupConnected(int backup, Effects<Message> effects)
@@ -670,7 +677,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
     }
 
     /// <summary>The update that the primary is broadcasting. There is at most one at a time.</summary>
-    private sealed record PendingBroadcast(UpdateId Update, Instant StartedAt)
+    private sealed record PendingBroadcast(UpdateIdMessage Update, Instant StartedAt)
     {
         public HashSet<int> StoredByServers { get; } = [];
 

@@ -5,7 +5,7 @@ internal sealed class RequestQueue
 {
     public const int MaxBatchSize = 128;
 
-    private readonly Dictionary<int, SortedSet<long>> _requests = [];
+    private readonly Dictionary<int, SortedSet<long>> _requestIdsByServer = [];
     private readonly Queue<int> _roundRobinOrder = [];
 
     public bool IsEmpty => _roundRobinOrder.Count == 0;
@@ -13,19 +13,19 @@ internal sealed class RequestQueue
     /// <summary>Adds a request. It returns false if the request is already queued or the server has too many.</summary>
     public bool TryEnqueue(int server, long requestId)
     {
-        if (!_requests.TryGetValue(server, out var requests))
+        if (!_requestIdsByServer.TryGetValue(server, out var requests))
         {
-            requests = _requests[server] = [];
+            requests = _requestIdsByServer[server] = [];
             _roundRobinOrder.Enqueue(server);
         }
 
         return requests.Count < PendingRequestTable.MaxRequests && requests.Add(requestId);
     }
 
-    public (int Server, IReadOnlyList<long> Requests) DequeueBatch()
+    public (int Server, IReadOnlyList<long> RequestIds) DequeueBatch()
     {
         var server = _roundRobinOrder.Dequeue();
-        var requests = _requests[server];
+        var requests = _requestIdsByServer[server];
         var batch = requests.Take(MaxBatchSize).ToList();
         requests.ExceptWith(batch);
         if (requests.Count > 0)
@@ -34,7 +34,7 @@ internal sealed class RequestQueue
         }
         else
         {
-            _requests.Remove(server);
+            _requestIdsByServer.Remove(server);
         }
 
         return (server, batch);
@@ -42,7 +42,7 @@ internal sealed class RequestQueue
 
     public void Clear()
     {
-        _requests.Clear();
+        _requestIdsByServer.Clear();
         _roundRobinOrder.Clear();
     }
 }

@@ -20,13 +20,13 @@ internal sealed class SequencerNode : INode<SequencerMessage>
     /// <summary>How many positions of servers outside the configuration are kept. The highest ones remain.</summary>
     public const int MaxFormerServers = 1000;
 
-    private readonly Dictionary<long, ServerProgress> _servers;
+    private readonly Dictionary<long, ServerProgress> _progressByServerPort;
 
     /// <summary>
     /// The positions of servers that are no longer configured, by port. Without its position, a server that returns
     /// would get all IDs again.
     /// </summary>
-    private readonly Dictionary<int, long> _formerServerPositions;
+    private readonly Dictionary<int, long> _formerServerAcknowledgedIds;
 
     /// <summary>The clients that await a response, ordered by ID. The host limits their number.</summary>
     private readonly Queue<(Address Client, long Id)> _pendingRequests = [];
@@ -38,29 +38,35 @@ internal sealed class SequencerNode : INode<SequencerMessage>
     /// <param name="records">The persisted records.</param>
     /// <param name="window">How many IDs may await the acknowledgment of one server.</param>
     /// <exception cref="FormatException">The records are not those of a sequencer.</exception>
-    public SequencerNode(IEnumerable<int> ports, IReadOnlyList<byte[]> records, int window = ServerProgress.MaxInFlight)
+    public SequencerNode(
+        IEnumerable<int> ports,
+        IReadOnlyList<byte[]> records,
+        int window = ServerProgress.MaxInFlightIds
+    )
     {
         var saved = SequencerStateRecord.Read(records);
         _lastIssuedId = saved.LastIssuedId;
         _lastRespondedId = saved.LastRespondedId;
-        _servers = ports.ToDictionary(
+        _progressByServerPort = ports.ToDictionary(
             port => (long)port,
             port => new ServerProgress(port, saved.AcknowledgedIdByPort.GetValueOrDefault(port), window)
         );
-        _formerServerPositions = saved
-            .AcknowledgedIdByPort.Where(server => !_servers.ContainsKey(server.Key))
+        _formerServerAcknowledgedIds = saved
+            .AcknowledgedIdByPort.Where(server => !_progressByServerPort.ContainsKey(server.Key))
             .OrderByDescending(server => server.Value)
             .Take(MaxFormerServers)
             .ToDictionary();
     }
 
     public Instant NextTickAt =>
-        _servers.Values.Aggregate(Instant.DistantFuture, (due, server) => Instant.Min(due, GetNextDeadline(server)));
+        _progressByServerPort.Values.Aggregate(Instant.DistantFuture, (due, server) =>
+            Instant.Min(due, GetNextDeadline(server))
+        );
 
     /// <summary>Sends the IDs again that were issued before a crash and have not been acknowledged.</summary>
     public void Start(Instant now, Effects<SequencerMessage> effects)
     {
-        foreach (var server in _servers.Values)
+        foreach (var server in _progressByServerPort.Values)
         {
             server.IsLive = HasCaughtUp(server);
             server.SendPendingIds(_lastIssuedId, now, effects);
@@ -75,11 +81,11 @@ internal sealed class SequencerNode : INode<SequencerMessage>
                 OnRequest(from, now, effects);
                 break;
             case SequencerMessageKind.Acknowledgment:
-                OnAcknowledgment(_servers[from.Number], message.Id, now, effects);
+                OnAcknowledgment(_progressByServerPort[from.Number], message.Id, now, effects);
                 break;
             case SequencerMessageKind.ClosedWithoutAck:
-                _servers[from.Number].OnClosedWithoutAck(message.Id, now, effects);
-                SkipServerIfFailed(_servers[from.Number], now, effects);
+                _progressByServerPort[from.Number].OnClosedWithoutAck(message.Id, now, effects);
+                SkipServerIfFailed(_progressByServerPort[from.Number], now, effects);
                 break;
             default:
                 throw new ArgumentException($"The sequencer cannot receive {message}.", nameof(message));
@@ -90,14 +96,14 @@ internal sealed class SequencerNode : INode<SequencerMessage>
 
     public void OnDisconnected(Address peer, Instant now, Effects<SequencerMessage> effects)
     {
-        _servers[peer.Number].OnDisconnected(now);
-        SkipServerIfFailed(_servers[peer.Number], now, effects);
+        _progressByServerPort[peer.Number].OnDisconnected(now);
+        SkipServerIfFailed(_progressByServerPort[peer.Number], now, effects);
         RespondToClients(effects);
     }
 
     public void Tick(Instant now, Effects<SequencerMessage> effects)
     {
-        foreach (var server in _servers.Values)
+        foreach (var server in _progressByServerPort.Values)
         {
             server.Tick(now, effects);
             SkipServerIfFailed(server, now, effects);
@@ -125,7 +131,7 @@ internal sealed class SequencerNode : INode<SequencerMessage>
         _lastIssuedId++;
         PersistState(effects);
         _pendingRequests.Enqueue((client, _lastIssuedId));
-        foreach (var server in _servers.Values)
+        foreach (var server in _progressByServerPort.Values)
         {
             server.SendPendingIds(_lastIssuedId, now, effects);
         }
@@ -154,7 +160,9 @@ internal sealed class SequencerNode : INode<SequencerMessage>
     /// <summary>Answers the clients whose IDs every live server has delivered.</summary>
     private void RespondToClients(Effects<SequencerMessage> effects)
     {
-        var deliveredByAll = _servers.Values.Min(server => server.IsLive ? server.LastAcknowledgedId : _lastIssuedId);
+        var deliveredByAll = _progressByServerPort.Values.Min(server =>
+            server.IsLive ? server.LastAcknowledgedId : _lastIssuedId
+        );
         var previousRespondedId = _lastRespondedId;
         while (_pendingRequests.TryPeek(out var next) && next.Id <= deliveredByAll)
         {
@@ -173,8 +181,8 @@ internal sealed class SequencerNode : INode<SequencerMessage>
 
     private void PersistState(Effects<SequencerMessage> effects)
     {
-        var acknowledged = new Dictionary<int, long>(_formerServerPositions);
-        foreach (var server in _servers.Values)
+        var acknowledged = new Dictionary<int, long>(_formerServerAcknowledgedIds);
+        foreach (var server in _progressByServerPort.Values)
         {
             acknowledged[server.Port] = server.LastAcknowledgedId;
         }

@@ -19,14 +19,14 @@ namespace Ordo.Classics.Core.Sequencer;
 /// </remarks>
 /// <param name="port">The server's port, which is also its node number.</param>
 /// <param name="lastAcknowledgedId">The last ID that the server is known to have delivered.</param>
-/// <param name="window">How many IDs may await acknowledgment, from 1 to <see cref="MaxInFlight"/>.</param>
+/// <param name="window">How many IDs may await acknowledgment, from 1 to <see cref="MaxInFlightIds"/>.</param>
 internal sealed class ServerProgress(int port, long lastAcknowledgedId, int window)
 {
     /// <summary>
     /// The largest window. A window lets a server cover several IDs with one flush. This one fits in the listen
     /// backlog of the original servers, because an overflow would delay a connection by a second.
     /// </summary>
-    public const int MaxInFlight = 10;
+    public const int MaxInFlightIds = 10;
 
     /// <summary>The pause after a failed connection.</summary>
     public static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
@@ -58,7 +58,7 @@ internal sealed class ServerProgress(int port, long lastAcknowledgedId, int wind
         Probing,
 
         /// <summary>The probe was not acknowledged, and ID 1 has been sent.</summary>
-        Rewinding,
+        ResendingFromFirstId,
     }
 
     public int Port => port;
@@ -121,7 +121,7 @@ internal sealed class ServerProgress(int port, long lastAcknowledgedId, int wind
         {
             ResumeSendingAfter(id);
         }
-        else if (_state == State.Rewinding)
+        else if (_state == State.ResendingFromFirstId)
         {
             // The server responds, but not to the probe. It has lost IDs that it once acknowledged.
             _unacknowledgedProbeId = LastAcknowledgedId;
@@ -139,7 +139,7 @@ internal sealed class ServerProgress(int port, long lastAcknowledgedId, int wind
                 RewindToFirstId(now, effects);
                 break;
             case State.Streaming when id == LastAcknowledgedId + 1 && id <= _lastSentId:
-            case State.Rewinding when id == 1:
+            case State.ResendingFromFirstId when id == 1:
                 TransitionTo(State.Paused, now);
                 break;
         }
@@ -175,7 +175,7 @@ internal sealed class ServerProgress(int port, long lastAcknowledgedId, int wind
 
     private void RewindToFirstId(Instant now, Effects<SequencerMessage> effects)
     {
-        TransitionTo(State.Rewinding, now);
+        TransitionTo(State.ResendingFromFirstId, now);
         Send(1, effects);
     }
 

@@ -13,10 +13,10 @@ internal sealed class RecentRejections
     /// <summary>Clients repeat a start for two and a half seconds.</summary>
     private static readonly TimeSpan EntryLifetime = TimeSpan.FromSeconds(3);
 
-    private readonly HashSet<(Peer From, ClassicStartMessage Start)> _entries = [];
-    private readonly Queue<(Instant AddedAt, Peer From, ClassicStartMessage Start)> _expiryQueue = new();
+    private readonly HashSet<(Peer From, StopAndWaitStartMessage Start)> _entries = [];
+    private readonly Queue<(Instant AddedAt, Peer From, StopAndWaitStartMessage Start)> _expiryQueue = new();
 
-    public bool TryAdd(Instant now, Peer from, ClassicStartMessage start)
+    public bool TryAdd(Instant now, Peer from, StopAndWaitStartMessage start)
     {
         while (
             _expiryQueue.TryPeek(out var oldest)

@@ -37,7 +37,7 @@ internal sealed record FileReply(
 )
 {
     /// <summary>The longest text, in characters: with all else a reply still fits in an acknowledgement.</summary>
-    public const int MaxTextLength = 180;
+    public const int MaxSuffixOrReasonLength = 180;
 
     /// <summary>Reads it.</summary>
     /// <returns>Null when it is none.</returns>
@@ -65,7 +65,9 @@ internal sealed record FileReply(
         writer.WriteVarUInt64((ulong)FileIndex);
         writer.WriteVarUInt64((ulong)StartOffset);
         writer.WriteString(
-            NameSuffixOrReason.Length <= MaxTextLength ? NameSuffixOrReason : NameSuffixOrReason[..MaxTextLength]
+            NameSuffixOrReason.Length <= MaxSuffixOrReasonLength
+                ? NameSuffixOrReason
+                : NameSuffixOrReason[..MaxSuffixOrReasonLength]
         );
         writer.WriteLengthPrefixedBytes(Digest.Span);
         return writer.ToArray();

@@ -28,7 +28,7 @@ internal enum RecordKind : byte
     EndSession = 6,
 }
 
-internal readonly record struct RecordHeader(RecordKind Kind, int Length)
+internal readonly record struct RecordHeader(RecordKind Kind, int BodyLength)
 {
     /// <summary>The bytes of a head.</summary>
     public const int Size = 5;
@@ -37,7 +37,7 @@ internal readonly record struct RecordHeader(RecordKind Kind, int Length)
     public const int MaxContentSize = 64 * 1024;
 
     /// <summary>The longest body of any other: a path of <see cref="FileOffer.MaxPathBytes"/> and some numbers.</summary>
-    public const int MaxBodySize = 8 * 1024;
+    public const int MaxControlBodySize = 8 * 1024;
 
     /// <summary>Reads a head.</summary>
     /// <returns>False when it is none: the other side is no sender of ours.</returns>
@@ -46,12 +46,12 @@ internal readonly record struct RecordHeader(RecordKind Kind, int Length)
         var length = BinaryPrimitives.ReadUInt32LittleEndian(bytes[1..]);
         header = new RecordHeader((RecordKind)bytes[0], (int)Math.Min(length, int.MaxValue));
         return header.Kind is >= RecordKind.OfferFile and <= RecordKind.EndSession
-            && length <= (header.Kind == RecordKind.Content ? MaxContentSize : MaxBodySize);
+            && length <= (header.Kind == RecordKind.Content ? MaxContentSize : MaxControlBodySize);
     }
 
     public void Write(Span<byte> bytes)
     {
         bytes[0] = (byte)Kind;
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes[1..], (uint)Length);
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes[1..], (uint)BodyLength);
     }
 }

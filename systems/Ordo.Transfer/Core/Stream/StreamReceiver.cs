@@ -40,7 +40,7 @@ internal sealed class StreamReceiver
     private readonly long _receiveWindow;
     private long _largestReceivedPacketNumber = -1;
     private Instant _largestReceivedAt;
-    private long _leastUnacked;
+    private long _leastUnackedPacketNumber;
     private long _firstReplyIndex;
     private long _advertisedFlowControlLimit;
     private int _packetsSinceAck;
@@ -76,18 +76,19 @@ internal sealed class StreamReceiver
     /// <returns>Whether the rest of the piece is to be put at its place.</returns>
     public bool HandlePacket(long number, in DataFrame frame, int size, Instant now, out int duplicateBytes)
     {
-        duplicateBytes = (int)Math.Clamp(ContiguousOffset - frame.Offset, 0, size);
+        duplicateBytes = (int)Math.Clamp(ContiguousOffset - frame.StreamOffset, 0, size);
         if (
-            number >= Math.Max(_leastUnacked, frame.LeastUnacked) + PacketNumberSet.UsableCapacity
-            || frame.LeastUnacked > number
-            || frame.Offset + size > ConsumedOffset + _receiveWindow
+            number
+                >= Math.Max(_leastUnackedPacketNumber, frame.LeastUnackedPacketNumber) + PacketNumberSet.UsableCapacity
+            || frame.LeastUnackedPacketNumber > number
+            || frame.StreamOffset + size > ConsumedOffset + _receiveWindow
         )
         {
             return false;
         }
 
-        var isNew = size > 0 && frame.Offset + size > ContiguousOffset && TryAddRange(frame.Offset, size);
-        if (size > 0 && !isNew && frame.Offset + size > ContiguousOffset && _outOfOrderRanges.Count >= MaxGaps)
+        var isNew = size > 0 && frame.StreamOffset + size > ContiguousOffset && TryAddRange(frame.StreamOffset, size);
+        if (size > 0 && !isNew && frame.StreamOffset + size > ContiguousOffset && _outOfOrderRanges.Count >= MaxGaps)
         {
             return false;
         }
@@ -128,7 +129,7 @@ internal sealed class StreamReceiver
             - (Math.Min(MaxAckBodySize - replies.Length, _ackBitmap.Length) * 8)
             + (2 * PacketNumberSet.BitsPerWord);
         var first =
-            Math.Max(Math.Min(_leastUnacked, _largestReceivedPacketNumber + 1), oldest)
+            Math.Max(Math.Min(_leastUnackedPacketNumber, _largestReceivedPacketNumber + 1), oldest)
             / PacketNumberSet.BitsPerWord
             * PacketNumberSet.BitsPerWord;
         var wordCount = 0;
@@ -143,14 +144,14 @@ internal sealed class StreamReceiver
         _advertisedFlowControlLimit = ConsumedOffset + _receiveWindow;
         new AckFrame
         {
-            LargestAcked = Math.Max(_largestReceivedPacketNumber, 0),
+            LargestAckedPacketNumber = Math.Max(_largestReceivedPacketNumber, 0),
             AckDelayUs = _largestReceivedPacketNumber < 0 ? 0 : now.Microseconds - _largestReceivedAt.Microseconds,
             ContiguousOffset = ContiguousOffset,
             FlowControlLimit = _advertisedFlowControlLimit,
             BitmapFirstPacketNumber = first,
             ReceivedBitmap = _ackBitmap.AsSpan(0, wordCount * sizeof(ulong)),
             FirstReplyIndex = _firstReplyIndex,
-            Replies = replies,
+            EncodedReplies = replies,
         }.Write(writer);
         (_packetsSinceAck, _ackDueAt) = (0, Instant.DistantFuture);
         _replyRetransmitAt = AreAllRepliesAcked ? Instant.DistantFuture : now + ReplyRetransmitInterval;
@@ -170,16 +171,19 @@ internal sealed class StreamReceiver
 
     private void RecordPacket(long number, in DataFrame frame, Instant now)
     {
-        var leastUnacked = Math.Max(_leastUnacked, frame.LeastUnacked);
-        _receivedPackets.RemoveRange(_leastUnacked, Math.Min(leastUnacked, _leastUnacked + PacketNumberSet.Capacity));
-        _leastUnacked = leastUnacked;
+        var leastUnacked = Math.Max(_leastUnackedPacketNumber, frame.LeastUnackedPacketNumber);
+        _receivedPackets.RemoveRange(
+            _leastUnackedPacketNumber,
+            Math.Min(leastUnacked, _leastUnackedPacketNumber + PacketNumberSet.Capacity)
+        );
+        _leastUnackedPacketNumber = leastUnacked;
         var isInOrder = number == _largestReceivedPacketNumber + 1;
         if (number > _largestReceivedPacketNumber)
         {
             (_largestReceivedPacketNumber, _largestReceivedAt) = (number, now);
         }
 
-        if (number >= _leastUnacked)
+        if (number >= _leastUnackedPacketNumber)
         {
             _receivedPackets.Add(number);
         }

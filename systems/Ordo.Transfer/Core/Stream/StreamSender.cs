@@ -24,12 +24,12 @@ internal readonly record struct SentPacket(
 
 /// <summary>A packet to be sent now.</summary>
 /// <param name="PacketNumber">Its number, which no other packet has: what is sent again is a new packet.</param>
-/// <param name="LeastUnacked">The receiver may forget packets below this number.</param>
+/// <param name="LeastUnackedPacketNumber">The receiver may forget packets below this number.</param>
 /// <param name="Offset">The place of its piece in the stream.</param>
 /// <param name="AckImmediately">Whether the receiver is to answer at once.</param>
 internal readonly record struct OutgoingPacket(
     long PacketNumber,
-    long LeastUnacked,
+    long LeastUnackedPacketNumber,
     long Offset,
     int Size,
     bool AckImmediately
@@ -72,16 +72,16 @@ internal sealed class StreamSender
     private readonly BbrCongestionControl _congestionControl;
     private readonly int _maxPayloadSize;
     private long _nextPacketNumber;
-    private long _leastUnacked;
+    private long _leastUnackedPacketNumber;
     private long _firstInFlightPacketNumber;
-    private long _largestAcked = -1;
+    private long _largestAckedPacketNumber = -1;
     private long _bytesInFlight;
     private long _lostBytes;
     private long _sendOffset;
     private long _writeOffset;
     private long _flowControlLimit;
     private long _reorderWindowUs;
-    private int _pendingProbes;
+    private int _pendingProbeCount;
     private int _ptoCount;
     private bool _isPingPending;
     private Instant _nextSendAt = Instant.DistantPast;
@@ -140,7 +140,7 @@ internal sealed class StreamSender
         : HasDataToSend && HasFreePacketNumber ? Instant.DistantFuture
         : _pingAt;
 
-    private bool HasFreePacketNumber => _nextPacketNumber - _leastUnacked < PacketNumberSet.UsableCapacity;
+    private bool HasFreePacketNumber => _nextPacketNumber - _leastUnackedPacketNumber < PacketNumberSet.UsableCapacity;
 
     private bool HasDataToSend => _retransmitQueue.Count > 0 || _sendOffset < Math.Min(_writeOffset, _flowControlLimit);
 
@@ -153,7 +153,7 @@ internal sealed class StreamSender
     /// <returns>False when it speaks of what was never sent, so that it is none.</returns>
     public bool OnAckReceived(in AckFrame ack, Instant now)
     {
-        if (ack.LargestAcked >= _nextPacketNumber || ack.ContiguousOffset > _sendOffset)
+        if (ack.LargestAckedPacketNumber >= _nextPacketNumber || ack.ContiguousOffset > _sendOffset)
         {
             return false;
         }
@@ -161,11 +161,11 @@ internal sealed class StreamSender
         LastReceivedAt = now;
         ContiguousOffset = Math.Max(ContiguousOffset, ack.ContiguousOffset);
         _flowControlLimit = Math.Max(_flowControlLimit, ack.FlowControlLimit);
-        var previousLargestAcked = _largestAcked;
+        var previousLargestAcked = _largestAckedPacketNumber;
         DetectAndRemoveAckedPackets(ack, now);
-        if (_largestAcked > previousLargestAcked)
+        if (_largestAckedPacketNumber > previousLargestAcked)
         {
-            var packet = _sentPackets[_largestAcked % PacketNumberSet.Capacity];
+            var packet = _sentPackets[_largestAckedPacketNumber % PacketNumberSet.Capacity];
             _rttEstimator.AddSample(
                 Math.Max(1, (now.Microseconds - packet.SentAt.Microseconds) - Math.Max(0, ack.AckDelayUs))
             );
@@ -176,7 +176,7 @@ internal sealed class StreamSender
         if (sample.AckedBytes > 0)
         {
             _congestionControl.OnAck(sample, _bytesInFlight, now);
-            (_ptoCount, _pendingProbes, _lostBytes) = (0, 0, 0);
+            (_ptoCount, _pendingProbeCount, _lostBytes) = (0, 0, 0);
             SetProbeTimer(now);
         }
 
@@ -199,7 +199,7 @@ internal sealed class StreamSender
 
         if (_bytesInFlight > 0)
         {
-            _pendingProbes = 2;
+            _pendingProbeCount = 2;
             _ptoCount = Math.Min(_ptoCount + 1, MaxPtoCount);
             SetProbeTimer(now);
         }
@@ -223,9 +223,9 @@ internal sealed class StreamSender
             return false;
         }
 
-        if (_pendingProbes > 0)
+        if (_pendingProbeCount > 0)
         {
-            _pendingProbes--;
+            _pendingProbeCount--;
             RetransmitOldest();
             return RegisterOutgoingPacket(NextRangeToSend(), now, out packet);
         }
@@ -289,7 +289,7 @@ internal sealed class StreamSender
         UpdateNextSendTime(range.Size, now);
         packet = new OutgoingPacket(
             number,
-            _leastUnacked,
+            _leastUnackedPacketNumber,
             range.Offset,
             range.Size,
             AckImmediately: !HasDataToSend || !FitsInCongestionWindow(_maxPayloadSize)
@@ -318,7 +318,7 @@ internal sealed class StreamSender
         for (var i = 0; i < ack.ReceivedBitmap.Length / sizeof(ulong); i++)
         {
             var first = ack.BitmapFirstPacketNumber + (i * PacketNumberSet.BitsPerWord);
-            if (first + PacketNumberSet.BitsPerWord <= _leastUnacked || first >= _nextPacketNumber)
+            if (first + PacketNumberSet.BitsPerWord <= _leastUnackedPacketNumber || first >= _nextPacketNumber)
             {
                 continue;
             }
@@ -354,7 +354,7 @@ internal sealed class StreamSender
             );
         }
 
-        _largestAcked = Math.Max(_largestAcked, number);
+        _largestAckedPacketNumber = Math.Max(_largestAckedPacketNumber, number);
         _deliveryRateEstimator.OnPacketAcked(packet, now);
     }
 
@@ -370,7 +370,7 @@ internal sealed class StreamSender
         );
         for (
             var number = _firstInFlightPacketNumber;
-            (number = _inFlightPackets.FindFirst(number, _largestAcked)) < _largestAcked;
+            (number = _inFlightPackets.FindFirst(number, _largestAckedPacketNumber)) < _largestAckedPacketNumber;
             number++
         )
         {
@@ -425,8 +425,8 @@ internal sealed class StreamSender
             OnPacketLost(number);
         }
 
-        _unackedPackets.RemoveRange(_leastUnacked, _nextPacketNumber);
-        (_leastUnacked, _firstInFlightPacketNumber, _lossDetectionAt) = (
+        _unackedPackets.RemoveRange(_leastUnackedPacketNumber, _nextPacketNumber);
+        (_leastUnackedPacketNumber, _firstInFlightPacketNumber, _lossDetectionAt) = (
             _nextPacketNumber,
             _nextPacketNumber,
             Instant.DistantFuture
@@ -439,11 +439,11 @@ internal sealed class StreamSender
         var leastUnacked = Math.Min(
             _firstInFlightPacketNumber,
             Math.Max(
-                _unackedPackets.FindFirst(_leastUnacked, _nextPacketNumber),
+                _unackedPackets.FindFirst(_leastUnackedPacketNumber, _nextPacketNumber),
                 _firstInFlightPacketNumber - MaxTrackedLostPackets
             )
         );
-        _unackedPackets.RemoveRange(_leastUnacked, leastUnacked);
-        _leastUnacked = leastUnacked;
+        _unackedPackets.RemoveRange(_leastUnackedPacketNumber, leastUnacked);
+        _leastUnackedPacketNumber = leastUnacked;
     }
 }

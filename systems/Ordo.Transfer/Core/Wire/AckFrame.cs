@@ -9,7 +9,7 @@ namespace Ordo.Transfer.Core.Wire;
 internal ref struct AckFrame
 {
     /// <summary>The highest packet number that has arrived.</summary>
-    public long LargestAcked { get; set; }
+    public long LargestAckedPacketNumber { get; set; }
 
     /// <summary>How long the acknowledgement of it was held back, in microseconds.</summary>
     public long AckDelayUs { get; set; }
@@ -28,11 +28,11 @@ internal ref struct AckFrame
     /// </summary>
     public ReadOnlySpan<byte> ReceivedBitmap { get; set; }
 
-    /// <summary>The place of the first of <see cref="Replies"/> among all replies.</summary>
+    /// <summary>The place of the first of <see cref="EncodedReplies"/> among all replies.</summary>
     public long FirstReplyIndex { get; set; }
 
     /// <summary>Replies, each with its length before it.</summary>
-    public ReadOnlySpan<byte> Replies { get; set; }
+    public ReadOnlySpan<byte> EncodedReplies { get; set; }
 
     /// <summary>The bits of 64 packets.</summary>
     /// <param name="index">Which word of <see cref="ReceivedBitmap"/>, from 0.</param>
@@ -46,7 +46,7 @@ internal ref struct AckFrame
         var reader = new ByteReader(payload);
         frame = new AckFrame
         {
-            LargestAcked = (long)reader.ReadVarUInt64(),
+            LargestAckedPacketNumber = (long)reader.ReadVarUInt64(),
             AckDelayUs = (long)reader.ReadVarUInt64(),
             ContiguousOffset = (long)reader.ReadVarUInt64(),
             FlowControlLimit = (long)reader.ReadVarUInt64(),
@@ -56,13 +56,13 @@ internal ref struct AckFrame
             ),
             FirstReplyIndex = (long)reader.ReadVarUInt64(),
         };
-        frame.Replies = reader.ReadBytes(reader.Remaining);
+        frame.EncodedReplies = reader.ReadBytes(reader.Remaining);
         return !reader.HasFailed && frame.IsValid;
     }
 
     public readonly void Write(ByteWriter writer)
     {
-        writer.WriteVarUInt64((ulong)LargestAcked);
+        writer.WriteVarUInt64((ulong)LargestAckedPacketNumber);
         writer.WriteVarUInt64((ulong)AckDelayUs);
         writer.WriteVarUInt64((ulong)ContiguousOffset);
         writer.WriteVarUInt64((ulong)FlowControlLimit);
@@ -70,11 +70,11 @@ internal ref struct AckFrame
         writer.WriteVarUInt64((ulong)(ReceivedBitmap.Length / sizeof(ulong)));
         writer.WriteBytes(ReceivedBitmap);
         writer.WriteVarUInt64((ulong)FirstReplyIndex);
-        writer.WriteBytes(Replies);
+        writer.WriteBytes(EncodedReplies);
     }
 
     private readonly bool IsValid =>
-        LargestAcked >= 0
+        LargestAckedPacketNumber >= 0
         && AckDelayUs >= 0
         && ContiguousOffset >= 0
         && FlowControlLimit >= ContiguousOffset

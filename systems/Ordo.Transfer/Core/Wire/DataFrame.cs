@@ -5,11 +5,16 @@ namespace Ordo.Transfer.Core.Wire;
 /// <summary>
 /// A piece of the stream; an empty one only asks for an acknowledgement, or tells what the sender has taken.
 /// </summary>
-/// <param name="LeastUnacked">The receiver may forget packets below this number.</param>
+/// <param name="LeastUnackedPacketNumber">The receiver may forget packets below this number.</param>
 /// <param name="AckedReplyCount">How many replies the sender has taken.</param>
 /// <param name="AckImmediately">Whether the receiver is to answer at once, since the sender waits.</param>
-/// <param name="Offset">The place of the piece in the stream.</param>
-internal readonly record struct DataFrame(long LeastUnacked, long AckedReplyCount, bool AckImmediately, long Offset)
+/// <param name="StreamOffset">The place of the piece in the stream.</param>
+internal readonly record struct DataFrame(
+    long LeastUnackedPacketNumber,
+    long AckedReplyCount,
+    bool AckImmediately,
+    long StreamOffset
+)
 {
     /// <summary>The longest head: one byte, and three numbers of at most 10 bytes.</summary>
     public const int MaxHeaderSize = 1 + (3 * 10);
@@ -28,18 +33,18 @@ internal readonly record struct DataFrame(long LeastUnacked, long AckedReplyCoun
         );
         data = reader.ReadBytes(reader.Remaining);
         return !reader.HasFailed
-            && frame.LeastUnacked >= 0
+            && frame.LeastUnackedPacketNumber >= 0
             && frame.AckedReplyCount >= 0
-            && frame.Offset >= 0
-            && frame.Offset <= long.MaxValue - data.Length;
+            && frame.StreamOffset >= 0
+            && frame.StreamOffset <= long.MaxValue - data.Length;
     }
 
     /// <summary>Writes the head; the piece goes behind it.</summary>
     public void Write(ByteWriter writer)
     {
         writer.WriteBool(AckImmediately);
-        writer.WriteVarUInt64((ulong)LeastUnacked);
+        writer.WriteVarUInt64((ulong)LeastUnackedPacketNumber);
         writer.WriteVarUInt64((ulong)AckedReplyCount);
-        writer.WriteVarUInt64((ulong)Offset);
+        writer.WriteVarUInt64((ulong)StreamOffset);
     }
 }

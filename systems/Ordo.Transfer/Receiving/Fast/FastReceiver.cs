@@ -25,7 +25,7 @@ internal sealed class FastReceiver : IDisposable
     /// </summary>
     private static readonly TimeSpan ReapInterval = TimeSpan.FromMilliseconds(50);
 
-    private readonly UdpPort _port;
+    private readonly UdpPort _udpPort;
     private readonly Inbox _inbox;
     private readonly IReceiverReporter _reporter;
     private readonly FastReceiverOptions _options;
@@ -39,7 +39,13 @@ internal sealed class FastReceiver : IDisposable
     private long _lastSessionOrdinal;
 
     public FastReceiver(UdpPort port, Inbox inbox, IReceiverReporter reporter, FastReceiverOptions options) =>
-        (_port, _inbox, _reporter, _options, AvailableMemory) = (port, inbox, reporter, options, options.MemoryLimit);
+        (_udpPort, _inbox, _reporter, _options, AvailableMemory) = (
+            port,
+            inbox,
+            reporter,
+            options,
+            options.MemoryLimit
+        );
 
     /// <summary>How many sessions there are, greetings included.</summary>
     public int SessionCount => _sessions.Count + _halfOpenSessions.Count;
@@ -153,7 +159,7 @@ internal sealed class FastReceiver : IDisposable
             _halfOpenSessions.Add(parameters);
         }
 
-        parameters.SendAccept(_port, datagram.Length);
+        parameters.SendAccept(_udpPort, datagram.Length);
         return true;
     }
 
@@ -181,7 +187,7 @@ internal sealed class FastReceiver : IDisposable
             return RejectionReason.VersionMismatch;
         }
 
-        return IsSessionLimitReached || ComputeNextWindowSize() < FastReceiverOptions.MinBufferSize
+        return IsSessionLimitReached || ComputeNextReceiveWindow() < FastReceiverOptions.MinReceiveWindow
             ? RejectionReason.Busy
             : null;
     }
@@ -192,14 +198,14 @@ internal sealed class FastReceiver : IDisposable
         RandomNumberGenerator.Fill(random);
         return new FastSessionParameters
         {
-            Id = BitConverter.ToUInt64(random[Nonce.Size..]),
+            SessionId = BitConverter.ToUInt64(random[Nonce.Size..]),
             SessionOrdinal = ++_lastSessionOrdinal,
             CreatedAt = now,
             Peer = from,
             SenderNonce = senderNonce,
             ReceiverNonce = Nonce.Read(random),
             EncryptionKey = _options.EncryptionKey,
-            ReceiveWindow = ComputeNextWindowSize(),
+            ReceiveWindow = ComputeNextReceiveWindow(),
         };
     }
 
@@ -252,8 +258,8 @@ internal sealed class FastReceiver : IDisposable
     private FastReceiverSession EstablishSession(FastSessionParameters parameters, Instant now)
     {
         _halfOpenSessions.Remove(parameters);
-        var session = new FastReceiverSession(_port, _inbox, _partialFileLocks, _reporter, parameters, now);
-        _sessions.Add(parameters.Id, session);
+        var session = new FastReceiverSession(_udpPort, _inbox, _partialFileLocks, _reporter, parameters, now);
+        _sessions.Add(parameters.SessionId, session);
         _sessionsByNonce.Add((parameters.Peer, parameters.SenderNonce), session);
         AvailableMemory -= parameters.ReceiveWindow;
         return session;
@@ -262,7 +268,7 @@ internal sealed class FastReceiver : IDisposable
     /// <summary>Classic sessions do not count: anybody can begin those in another's name.</summary>
     private bool IsSessionLimitReached => EstablishedSessionCount >= _options.MaxSessions;
 
-    private int ComputeNextWindowSize() => FastReceiverOptions.ComputeWindowSize(AvailableMemory);
+    private int ComputeNextReceiveWindow() => FastReceiverOptions.ComputeReceiveWindow(AvailableMemory);
 
     private Instant GetExpiryTime(FastReceiverSession session) =>
         session.CanClose
@@ -290,7 +296,7 @@ internal sealed class FastReceiver : IDisposable
         }
 
         session.Close();
-        _sessions.Remove(session.Parameters.Id);
+        _sessions.Remove(session.Parameters.SessionId);
         _sessionsByNonce.Remove((session.Parameters.Peer, session.Parameters.SenderNonce));
         _closingSessions.Add(session);
         _nextReapAt = Instant.DistantPast;
@@ -304,7 +310,9 @@ internal sealed class FastReceiver : IDisposable
         foreach (
             var session in _closingSessions
                 .Where(session =>
-                    session.WaitForWriterThread(TimeSpan.FromMicroseconds(MonotonicClock.MicrosecondsUntil(deadline)))
+                    session.WaitForFileWorkerThread(
+                        TimeSpan.FromMicroseconds(MonotonicClock.MicrosecondsUntil(deadline))
+                    )
                 )
                 .ToList()
         )
@@ -317,7 +325,7 @@ internal sealed class FastReceiver : IDisposable
 
     private void SendControlDatagram(DatagramKind kind, ulong sessionId, Peer to, ReadOnlySpan<byte> body)
     {
-        var datagram = _port.GetSendBuffer(DatagramHeader.Size + body.Length, to);
+        var datagram = _udpPort.GetSendBuffer(DatagramHeader.Size + body.Length, to);
         new DatagramHeader(kind, sessionId, PacketNumber: 0).Write(datagram);
         body.CopyTo(datagram[DatagramHeader.Size..]);
         DatagramHeader.WriteCrc(datagram);

@@ -8,10 +8,10 @@ internal sealed record FastReceiverOptions
     /// <summary>
     /// The least memory a session is given: a few round trips of an ordinary link. With less left no more are begun.
     /// </summary>
-    public const int MinBufferSize = 256 << 10;
+    public const int MinReceiveWindow = 256 << 10;
 
     /// <summary>The most memory of one session: at a round trip of 100 ms this is 160 MB/s.</summary>
-    public const int MaxBufferSize = 16 << 20;
+    public const int MaxReceiveWindow = 16 << 20;
 
     /// <summary>The key that both sides have; null when there is none.</summary>
     public TransferKey? EncryptionKey { get; init; }
@@ -30,8 +30,8 @@ internal sealed record FastReceiverOptions
             var sessions = 0;
             for (
                 long availableMemory = MemoryLimit;
-                ComputeWindowSize(availableMemory) >= MinBufferSize;
-                availableMemory -= ComputeWindowSize(availableMemory)
+                ComputeReceiveWindow(availableMemory) >= MinReceiveWindow;
+                availableMemory -= ComputeReceiveWindow(availableMemory)
             )
             {
                 sessions++;
@@ -52,6 +52,7 @@ internal sealed record FastReceiverOptions
     /// <summary>
     /// The memory for one more session: a quarter of what is left, and the least one as long as there is that.
     /// </summary>
-    public static int ComputeWindowSize(long availableMemory) =>
-        (int)Math.Clamp(Math.Max(availableMemory / 4, Math.Min(availableMemory, MinBufferSize)), 0, MaxBufferSize);
+    public static int ComputeReceiveWindow(long availableMemory) =>
+        (int)
+            Math.Clamp(Math.Max(availableMemory / 4, Math.Min(availableMemory, MinReceiveWindow)), 0, MaxReceiveWindow);
 }

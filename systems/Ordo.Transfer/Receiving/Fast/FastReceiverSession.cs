@@ -23,7 +23,7 @@ internal sealed class FastReceiverSession : IDisposable
     /// </summary>
     private const int MaxUnackedReplies = 1024;
 
-    private readonly UdpPort _port;
+    private readonly UdpPort _udpPort;
     private readonly PartialFileLocks _partialFileLocks;
     private readonly DatagramCipher _senderCipher;
     private readonly DatagramCipher _receiverCipher;
@@ -31,9 +31,9 @@ internal sealed class FastReceiverSession : IDisposable
     private readonly ConcurrentQueue<FileReply> _replies = new();
     private readonly SemaphoreSlim _replySlots = new(MaxUnackedReplies);
     private readonly ByteWriter _ackPayload = new();
-    private readonly StreamRingBuffer _buffer;
+    private readonly StreamRingBuffer _streamBuffer;
     private readonly IncomingFileWorker _fileWorker;
-    private readonly Thread _writerThread;
+    private readonly Thread _fileWorkerThread;
     private volatile bool _isClosed;
     private long _consumedOffsetAtLastWake;
     private long _ackedReplyCount;
@@ -48,7 +48,7 @@ internal sealed class FastReceiverSession : IDisposable
         Instant now
     )
     {
-        (_port, _partialFileLocks, Parameters) = (port, partialLocks, parameters);
+        (_udpPort, _partialFileLocks, Parameters) = (port, partialLocks, parameters);
         _senderCipher = DatagramCipher.ForSender(
             parameters.EncryptionKey,
             parameters.SenderNonce,
@@ -60,13 +60,20 @@ internal sealed class FastReceiverSession : IDisposable
             parameters.ReceiverNonce
         );
         _streamReceiver = new StreamReceiver(parameters.ReceiveWindow, now);
-        _buffer = new StreamRingBuffer(parameters.ReceiveWindow);
-        _fileWorker = new IncomingFileWorker(parameters.Peer, _buffer, inbox, partialLocks, reporter, EnqueueReply)
+        _streamBuffer = new StreamRingBuffer(parameters.ReceiveWindow);
+        _fileWorker = new IncomingFileWorker(
+            parameters.Peer,
+            _streamBuffer,
+            inbox,
+            partialLocks,
+            reporter,
+            EnqueueReply
+        )
         {
             OnStreamConsumed = OnStreamConsumed,
         };
-        _writerThread = new Thread(_fileWorker.Run) { Name = "incoming files", IsBackground = true };
-        _writerThread.Start();
+        _fileWorkerThread = new Thread(_fileWorker.Run) { Name = "incoming files", IsBackground = true };
+        _fileWorkerThread.Start();
     }
 
     public FastSessionParameters Parameters { get; }
@@ -96,7 +103,7 @@ internal sealed class FastReceiverSession : IDisposable
 
         if (_streamReceiver.HandlePacket((long)header.PacketNumber, frame, data.Length, now, out var duplicateBytes))
         {
-            _buffer.CopyFrom(frame.Offset + duplicateBytes, data[duplicateBytes..]);
+            _streamBuffer.CopyFrom(frame.StreamOffset + duplicateBytes, data[duplicateBytes..]);
         }
     }
 
@@ -108,12 +115,12 @@ internal sealed class FastReceiverSession : IDisposable
     /// <summary>Does what has gathered: gives the thread what has come, sends what is due.</summary>
     public void Step(Instant now)
     {
-        if (_buffer.EndOffset < _streamReceiver.ContiguousOffset)
+        if (_streamBuffer.EndOffset < _streamReceiver.ContiguousOffset)
         {
-            _buffer.AdvanceEnd(_streamReceiver.ContiguousOffset);
+            _streamBuffer.AdvanceEnd(_streamReceiver.ContiguousOffset);
         }
 
-        _streamReceiver.MarkConsumed(_buffer.StartOffset, now);
+        _streamReceiver.MarkConsumed(_streamBuffer.StartOffset, now);
         if (_streamReceiver.AckedReplyCount > _ackedReplyCount)
         {
             _replySlots.Release((int)(_streamReceiver.AckedReplyCount - _ackedReplyCount));
@@ -142,7 +149,7 @@ internal sealed class FastReceiverSession : IDisposable
         if (!_isClosed)
         {
             _isClosed = true;
-            _buffer.Close();
+            _streamBuffer.Close();
             _partialFileLocks.WakeAll();
 
             // Whatever the thread of the files still replies, it does not wait for.
@@ -151,7 +158,7 @@ internal sealed class FastReceiverSession : IDisposable
     }
 
     /// <summary>Whether the thread of the files has ended, so that the session can be disposed of.</summary>
-    public bool WaitForWriterThread(TimeSpan timeout) => _writerThread.Join(timeout);
+    public bool WaitForFileWorkerThread(TimeSpan timeout) => _fileWorkerThread.Join(timeout);
 
     public void Dispose()
     {
@@ -185,18 +192,18 @@ internal sealed class FastReceiverSession : IDisposable
     {
         if (!_isClosed)
         {
-            _port.InterruptWait();
+            _udpPort.InterruptWait();
         }
     }
 
     private void SendAck()
     {
-        var number = Parameters.NextPacketNumber();
-        var datagram = _port.GetSendBuffer(
+        var number = Parameters.AllocatePacketNumber();
+        var datagram = _udpPort.GetSendBuffer(
             DatagramHeader.Size + _ackPayload.Length + _receiverCipher.OverheadBytes,
             Parameters.Peer
         );
-        new DatagramHeader(DatagramKind.Ack, Parameters.Id, number).Write(datagram);
+        new DatagramHeader(DatagramKind.Ack, Parameters.SessionId, number).Write(datagram);
         _ackPayload.WrittenSpan.CopyTo(datagram[DatagramHeader.Size..]);
         _receiverCipher.Encrypt(datagram, DatagramHeader.Size, number);
         DatagramHeader.WriteCrc(datagram);

@@ -14,7 +14,7 @@ internal sealed class FastSessionParameters
     private ulong _nextPacketNumber;
 
     /// <summary>Its number, which nobody guesses.</summary>
-    public required ulong Id { get; init; }
+    public required ulong SessionId { get; init; }
 
     /// <summary>The how manieth of the port it is.</summary>
     public required long SessionOrdinal { get; init; }
@@ -37,7 +37,7 @@ internal sealed class FastSessionParameters
     /// <summary>
     /// The number of the next packet to the sender: no two have the same, or they would be sealed alike.
     /// </summary>
-    public ulong NextPacketNumber() => _nextPacketNumber++;
+    public ulong AllocatePacketNumber() => _nextPacketNumber++;
 
     /// <summary>Answers a greeting.</summary>
     public void SendAccept(UdpPort port, int handshakeSize)
@@ -45,9 +45,9 @@ internal sealed class FastSessionParameters
         var body = new ByteWriter(capacity: 16);
         new HandshakeResponse(handshakeSize, ReceiveWindow).Write(body);
         using var cipher = DatagramCipher.ForReceiver(EncryptionKey, SenderNonce, ReceiverNonce);
-        var number = NextPacketNumber();
+        var number = AllocatePacketNumber();
         var datagram = port.GetSendBuffer(HandshakeResponse.BodyOffset + body.Length + cipher.OverheadBytes, Peer);
-        new DatagramHeader(DatagramKind.Accept, Id, number).Write(datagram);
+        new DatagramHeader(DatagramKind.Accept, SessionId, number).Write(datagram);
         ReceiverNonce.Write(datagram[DatagramHeader.Size..]);
         SenderNonce.Write(datagram[(DatagramHeader.Size + Nonce.Size)..]);
         body.WrittenSpan.CopyTo(datagram[HandshakeResponse.BodyOffset..]);

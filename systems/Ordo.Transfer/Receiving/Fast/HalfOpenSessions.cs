@@ -42,7 +42,7 @@ internal sealed class HalfOpenSessions
             Remove(_expiryQueue.Dequeue());
         }
 
-        _byId.Add(parameters.Id, parameters);
+        _byId.Add(parameters.SessionId, parameters);
         _byNonce.Add((parameters.Peer, parameters.SenderNonce), parameters);
         _expiryQueue.Enqueue(parameters);
     }
@@ -50,7 +50,7 @@ internal sealed class HalfOpenSessions
     public void Remove(FastSessionParameters parameters)
     {
         // By its number first: the same sender may have greeted again since.
-        if (_byId.Remove(parameters.Id))
+        if (_byId.Remove(parameters.SessionId))
         {
             _byNonce.Remove((parameters.Peer, parameters.SenderNonce));
         }

@@ -22,7 +22,7 @@ internal sealed class IncomingFile : IDisposable
     private readonly string _identityHash;
     private readonly Func<bool> _isCanceled;
     private PartialFile? _partialFile;
-    private bool _holdsLock;
+    private bool _holdsPartialFileLock;
     private bool _isTemporary;
     private long _position;
     private long _reservedBytes;
@@ -73,7 +73,7 @@ internal sealed class IncomingFile : IDisposable
         var file = new IncomingFile(inbox, partialLocks, offer, components, isCanceled);
         var partial = new FileInfo(file.PartialPath);
         var existingBytes = offer.IsResumable && partial.Exists ? partial.Length : 0;
-        if (!inbox.DiskSpace.TryReserve(offer.Size, existingBytes, out error, out peerError))
+        if (!inbox.DiskSpaceTracker.TryReserve(offer.Size, existingBytes, out error, out peerError))
         {
             file._hash.Dispose();
             return null;
@@ -84,7 +84,7 @@ internal sealed class IncomingFile : IDisposable
     }
 
     /// <summary>What it is to be called, its components separated by <c>/</c>.</summary>
-    public string Name => string.Join('/', _pathComponents);
+    public string RelativePath => string.Join('/', _pathComponents);
 
     /// <summary>The same for the same file of a sender: letters and digits.</summary>
     public static string ComputeIdentityHash(FileIdentity file) =>
@@ -104,7 +104,7 @@ internal sealed class IncomingFile : IDisposable
     /// <summary>Looks for what an earlier session left of this file.</summary>
     /// <returns>The SHA-256 of that; empty when there is nothing, or another has it.</returns>
     /// <exception cref="IOException">It cannot be read.</exception>
-    public byte[] LoadPartialFile()
+    public byte[] LoadAndHashPartialFile()
     {
         if (!Offer.IsResumable || !File.Exists(PartialPath))
         {
@@ -131,7 +131,7 @@ internal sealed class IncomingFile : IDisposable
         }
 
         _inbox.CreateParentDirectories(_pathComponents);
-        _partialFile ??= (Offer.IsResumable ? TryAcquirePartialFile() : null) ?? CreateTemporary();
+        _partialFile ??= (Offer.IsResumable ? TryAcquirePartialFile() : null) ?? CreateTemporaryFile();
         _partialFile.SetLength(startOffset);
         SetPosition(startOffset);
     }
@@ -197,10 +197,10 @@ internal sealed class IncomingFile : IDisposable
             _partialFile.Dispose();
         }
 
-        if (_holdsLock)
+        if (_holdsPartialFileLock)
         {
             _partialFileLocks.Release(PartialPath);
-            _holdsLock = false;
+            _holdsPartialFileLock = false;
         }
 
         _inbox.ReleaseDiskSpace(_reservedBytes);
@@ -253,7 +253,7 @@ internal sealed class IncomingFile : IDisposable
     private void SetPosition(long position)
     {
         var remaining = Offer.Size - position;
-        _inbox.DiskSpace.AdjustReservation(_reservedBytes, remaining);
+        _inbox.DiskSpaceTracker.AdjustReservation(_reservedBytes, remaining);
         (_position, _reservedBytes) = (position, remaining);
     }
 
@@ -262,11 +262,11 @@ internal sealed class IncomingFile : IDisposable
     /// </returns>
     private PartialFile? TryAcquirePartialFile()
     {
-        _holdsLock = _holdsLock || _partialFileLocks.TryAcquire(PartialPath, _isCanceled);
-        return _holdsLock ? _inbox.TryOpenOrCreatePartialFile(_pathComponents[^1], _identityHash) : null;
+        _holdsPartialFileLock = _holdsPartialFileLock || _partialFileLocks.TryAcquire(PartialPath, _isCanceled);
+        return _holdsPartialFileLock ? _inbox.TryOpenOrCreatePartialFile(_pathComponents[^1], _identityHash) : null;
     }
 
-    private PartialFile CreateTemporary()
+    private PartialFile CreateTemporaryFile()
     {
         _isTemporary = true;
         return _inbox.CreatePartialFile(

@@ -21,7 +21,7 @@ internal sealed class IncomingFileWorker
     private const int DiskFullErrno = 28;
 
     private readonly Peer _peer;
-    private readonly StreamRingBuffer _buffer;
+    private readonly StreamRingBuffer _streamBuffer;
     private readonly Inbox _inbox;
     private readonly PartialFileLocks _partialFileLocks;
     private readonly IReceiverReporter _reporter;
@@ -44,7 +44,7 @@ internal sealed class IncomingFileWorker
         Action<FileReply> sendReply
     )
     {
-        (_peer, _buffer, _inbox, _partialFileLocks, _reporter, _sendReply) = (
+        (_peer, _streamBuffer, _inbox, _partialFileLocks, _reporter, _sendReply) = (
             from,
             buffer,
             inbox,
@@ -88,7 +88,7 @@ internal sealed class IncomingFileWorker
     /// </summary>
     public void MarkSuperseded()
     {
-        _buffer.Close();
+        _streamBuffer.Close();
         _partialFileLocks.WakeAll();
         lock (_storeLock)
         {
@@ -130,10 +130,10 @@ internal sealed class IncomingFileWorker
     {
         if (header.Kind == RecordKind.Content)
         {
-            return _recordReader.TryReadContent(header.Length, HandleContent);
+            return _recordReader.TryReadContent(header.BodyLength, HandleContent);
         }
 
-        if (!_recordReader.TryReadBody(header.Length, out var body))
+        if (!_recordReader.TryReadBody(header.BodyLength, out var body))
         {
             return false;
         }
@@ -169,7 +169,7 @@ internal sealed class IncomingFileWorker
             return false;
         }
 
-        if (_partialFileLocks.RecentlyStored.FindNameSuffix(offer, _deduplicatedFiles) is { } nameSuffix)
+        if (_partialFileLocks.RecentlyStoredFiles.FindNameSuffix(offer, _deduplicatedFiles) is { } nameSuffix)
         {
             _sendReply(new FileReply(FileReplyKind.Stored, offer.FileIndex, NameSuffixOrReason: nameSuffix));
             return true;
@@ -180,7 +180,7 @@ internal sealed class IncomingFileWorker
                 _inbox,
                 _partialFileLocks,
                 offer,
-                () => _buffer.IsClosed,
+                () => _streamBuffer.IsClosed,
                 out var error,
                 out var peerError
             )
@@ -196,7 +196,7 @@ internal sealed class IncomingFileWorker
         {
             if (offer.RequiresReply)
             {
-                var digest = file.LoadPartialFile();
+                var digest = file.LoadAndHashPartialFile();
                 _sendReply(new FileReply(FileReplyKind.Proceed, offer.FileIndex, file.ResumeOffset, Digest: digest));
             }
         });
@@ -265,8 +265,10 @@ internal sealed class IncomingFileWorker
                 name = file.VerifyAndPublish(bytes);
                 if (name is not null)
                 {
-                    nameSuffix = name.StartsWith(file.Name, StringComparison.Ordinal) ? name[file.Name.Length..] : "";
-                    _partialFileLocks.RecentlyStored.Add(file.Offer, bytes, nameSuffix);
+                    nameSuffix = name.StartsWith(file.RelativePath, StringComparison.Ordinal)
+                        ? name[file.RelativePath.Length..]
+                        : "";
+                    _partialFileLocks.RecentlyStoredFiles.Add(file.Offer, bytes, nameSuffix);
                 }
             }
 
@@ -275,7 +277,7 @@ internal sealed class IncomingFileWorker
                 _reporter.OnFileFailed(
                     FileFailureKind.DigestMismatch,
                     _peer,
-                    file.Name,
+                    file.RelativePath,
                     file.Offer.Size,
                     "it is not what the sender has"
                 );
@@ -283,7 +285,7 @@ internal sealed class IncomingFileWorker
                 return;
             }
 
-            _reporter.OnFileStored(_peer, file.Name, name, file.Offer.Size, isFastMode: true);
+            _reporter.OnFileStored(_peer, file.RelativePath, name, file.Offer.Size, isFastMode: true);
             _sendReply(new FileReply(FileReplyKind.Stored, file.Offer.FileIndex, NameSuffixOrReason: nameSuffix));
         });
         CloseCurrentFile();
@@ -309,7 +311,7 @@ internal sealed class IncomingFileWorker
         _reporter.OnFileFailed(
             FileFailureKind.WriteFailed,
             _peer,
-            file.Name,
+            file.RelativePath,
             file.Offer.Size,
             exception.Message.TrimEnd('.')
         );
@@ -341,7 +343,7 @@ internal sealed class IncomingFileWorker
         _reporter.OnFileFailed(
             FileFailureKind.Interrupted,
             _peer,
-            file.Name,
+            file.RelativePath,
             file.Offer.Size,
             "the transfer broke off"
         );

@@ -18,7 +18,7 @@ internal sealed class PartialFileLocks(TimeSpan timeout)
     /// <summary>Which session of each sender is the latest, so that the others store nothing more.</summary>
     public LatestSessionRegistry LatestSessions { get; } = new();
 
-    public RecentlyStoredFiles RecentlyStored { get; } = new();
+    public RecentlyStoredFiles RecentlyStoredFiles { get; } = new();
 
     /// <summary>Takes a file for one session; waits a moment when another has it.</summary>
     /// <param name="isCanceled">Whether nobody wants it any more; see <see cref="WakeAll"/>.</param>

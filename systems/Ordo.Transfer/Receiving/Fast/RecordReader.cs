@@ -7,7 +7,7 @@ namespace Ordo.Transfer.Receiving.Fast;
 /// </summary>
 internal sealed class RecordReader(StreamRingBuffer buffer)
 {
-    private readonly byte[] _body = new byte[RecordHeader.MaxBodySize];
+    private readonly byte[] _body = new byte[RecordHeader.MaxControlBodySize];
     private long _position;
 
     /// <summary>Takes a piece of a file.</summary>

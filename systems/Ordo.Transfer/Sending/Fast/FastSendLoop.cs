@@ -34,7 +34,7 @@ internal sealed class FastSendLoop
     /// A loop that did not run for so long was stopped, or the machine slept: the receiver's silence means nothing
     /// then.
     /// </summary>
-    private static readonly TimeSpan StallThreshold = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LoopStallThreshold = TimeSpan.FromSeconds(2);
 
     /// <summary>Beyond the numbers of all packets.</summary>
     private const ulong ClosePacketNumber = 1UL << 61;
@@ -52,15 +52,15 @@ internal sealed class FastSendLoop
 
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(100);
 
-    private readonly UdpPort _port;
+    private readonly UdpPort _udpPort;
     private readonly Peer _receiverPeer;
     private readonly IReadOnlyList<SendItem> _items;
     private readonly FastSendOptions _options;
     private readonly ISenderReporter _reporter;
-    private readonly ByteWriter _frameHeader = new();
+    private readonly ByteWriter _frameHeaderWriter = new();
     private readonly byte[] _decryptBuffer = new byte[UdpPort.MaxDatagramSize];
     private long _ackedReplyCount;
-    private Instant _lastStallEndedAt;
+    private Instant _lastLoopStallEndedAt;
     private bool _isSessionLost;
     private int _sessionLossCount;
 
@@ -76,7 +76,7 @@ internal sealed class FastSendLoop
         ISenderReporter reporter
     )
     {
-        (_port, _receiverPeer, _items, _options, _reporter) = (port, receiver, items, options, reporter);
+        (_udpPort, _receiverPeer, _items, _options, _reporter) = (port, receiver, items, options, reporter);
         Results = new SendResults(items);
     }
 
@@ -90,14 +90,14 @@ internal sealed class FastSendLoop
     /// <exception cref="OperationCanceledException">It was ended.</exception>
     public void Run(CancellationToken stop)
     {
-        _port.DisableFragmentation();
+        _udpPort.DisableFragmentation();
         while (!Results.HasSessionEnded)
         {
-            using var session = new HandshakeInitiator(_port, _receiverPeer, _options).Run(stop);
+            using var session = new HandshakeInitiator(_udpPort, _receiverPeer, _options).Run(stop);
             Results.ResetForNewSession();
             (_ackedReplyCount, _isSessionLost) = (0, false);
-            var buffer = new StreamRingBuffer(FastSendOptions.BufferSize);
-            var files = new OutgoingFileWorker(_items, Results, buffer, _port.InterruptWait);
+            var buffer = new StreamRingBuffer(FastSendOptions.StreamBufferSize);
+            var files = new OutgoingFileWorker(_items, Results, buffer, _udpPort.InterruptWait);
             var readerThread = new Thread(files.Run) { Name = "outgoing files", IsBackground = true };
             readerThread.Start();
             try
@@ -128,7 +128,7 @@ internal sealed class FastSendLoop
         );
         var nextProgressAt = MonotonicClock.Now;
         var lastStepAt = nextProgressAt;
-        _lastStallEndedAt = nextProgressAt;
+        _lastLoopStallEndedAt = nextProgressAt;
         var completedBefore = Results.CompletedCount;
         while (!Results.HasSessionEnded && !_isSessionLost)
         {
@@ -139,7 +139,7 @@ internal sealed class FastSendLoop
             }
 
             var now = MonotonicClock.Now;
-            _lastStallEndedAt = now - lastStepAt > StallThreshold ? now : _lastStallEndedAt;
+            _lastLoopStallEndedAt = now - lastStepAt > LoopStallThreshold ? now : _lastLoopStallEndedAt;
             lastStepAt = now;
             var isBusy = ReceiveDatagrams(session, sender, now);
             if (sender.ContiguousOffset > buffer.StartOffset)
@@ -172,7 +172,9 @@ internal sealed class FastSendLoop
 
             if (!isBusy)
             {
-                _port.WaitForDatagrams(MonotonicClock.MicrosecondsUntil(Instant.Min(sender.Deadline, nextProgressAt)));
+                _udpPort.WaitForDatagrams(
+                    MonotonicClock.MicrosecondsUntil(Instant.Min(sender.Deadline, nextProgressAt))
+                );
             }
         }
 
@@ -205,12 +207,15 @@ internal sealed class FastSendLoop
         const int RepeatCount = 3;
         for (var i = 0; i < RepeatCount; i++)
         {
-            var datagram = _port.GetSendBuffer(DatagramHeader.Size + session.SenderCipher.OverheadBytes, _receiverPeer);
+            var datagram = _udpPort.GetSendBuffer(
+                DatagramHeader.Size + session.SenderCipher.OverheadBytes,
+                _receiverPeer
+            );
             var number = ClosePacketNumber + (ulong)i;
             new DatagramHeader(DatagramKind.Close, session.Id, number).Write(datagram);
             session.SenderCipher.Encrypt(datagram, DatagramHeader.Size, number);
             DatagramHeader.WriteCrc(datagram);
-            _port.Flush();
+            _udpPort.Flush();
         }
     }
 
@@ -232,21 +237,23 @@ internal sealed class FastSendLoop
             count++;
         }
 
-        _port.Flush();
+        _udpPort.Flush();
         return count == MaxBurstPackets;
     }
 
     private void SendPacket(FastSenderSession session, OutgoingPacket packet, StreamRingBuffer buffer)
     {
-        _frameHeader.Clear();
-        new DataFrame(packet.LeastUnacked, _ackedReplyCount, packet.AckImmediately, packet.Offset).Write(_frameHeader);
-        var dataOffset = DatagramHeader.Size + _frameHeader.Length;
-        var datagram = _port.GetSendBuffer(
+        _frameHeaderWriter.Clear();
+        new DataFrame(packet.LeastUnackedPacketNumber, _ackedReplyCount, packet.AckImmediately, packet.Offset).Write(
+            _frameHeaderWriter
+        );
+        var dataOffset = DatagramHeader.Size + _frameHeaderWriter.Length;
+        var datagram = _udpPort.GetSendBuffer(
             dataOffset + packet.Size + session.SenderCipher.OverheadBytes,
             _receiverPeer
         );
         new DatagramHeader(DatagramKind.Data, session.Id, (ulong)packet.PacketNumber).Write(datagram);
-        _frameHeader.WrittenSpan.CopyTo(datagram[DatagramHeader.Size..]);
+        _frameHeaderWriter.WrittenSpan.CopyTo(datagram[DatagramHeader.Size..]);
         buffer.CopyTo(packet.Offset, datagram.Slice(dataOffset, packet.Size));
         session.SenderCipher.Encrypt(datagram, DatagramHeader.Size, (ulong)packet.PacketNumber);
         DatagramHeader.WriteCrc(datagram);
@@ -254,10 +261,10 @@ internal sealed class FastSendLoop
 
     private bool ReceiveDatagrams(FastSenderSession session, StreamSender sender, Instant now)
     {
-        var count = _port.Receive();
+        var count = _udpPort.Receive();
         for (var i = 0; i < count; i++)
         {
-            var datagram = _port.GetReceivedDatagram(i, out var from);
+            var datagram = _udpPort.GetReceivedDatagram(i, out var from);
             if (
                 from == _receiverPeer
                 && DatagramHeader.TryRead(datagram, out var header)
@@ -305,11 +312,11 @@ internal sealed class FastSendLoop
 
     /// <summary>How long the receiver has said nothing while this side listened.</summary>
     private TimeSpan GetIdleTime(StreamSender sender, Instant now) =>
-        now - Instant.Max(sender.LastReceivedAt, _lastStallEndedAt);
+        now - Instant.Max(sender.LastReceivedAt, _lastLoopStallEndedAt);
 
     private void HandleReplies(in AckFrame ack, StreamSender sender)
     {
-        var reader = new ByteReader(ack.Replies);
+        var reader = new ByteReader(ack.EncodedReplies);
         for (var replyIndex = ack.FirstReplyIndex; reader.Remaining > 0 && !reader.HasFailed; replyIndex++)
         {
             var replyBytes = reader.ReadLengthPrefixedBytes();

@@ -9,7 +9,7 @@ internal sealed record FastSendOptions(string ReceiverDisplayName)
     /// <summary>
     /// The stream that is sent and not acknowledged is kept in memory: at a round trip of 100 ms this is 160 MB/s.
     /// </summary>
-    public const int BufferSize = 16 << 20;
+    public const int StreamBufferSize = 16 << 20;
 
     /// <summary>A network that comes back sooner does not end a transfer.</summary>
     public static readonly TimeSpan DefaultIdleTimeout = TimeSpan.FromSeconds(30);

@@ -30,7 +30,7 @@ internal sealed class OutgoingFileWorker(
     private readonly byte[] _readBuffer = GC.AllocateUninitializedArray<byte>(ReadSize);
     private readonly Dictionary<int, FileOffer> _offers = [];
     private readonly RecordWriter _recordWriter = new(buffer, wake);
-    private readonly ProgressTracker _progress = new();
+    private readonly ProgressTracker _progressTracker = new();
     private readonly Queue<(long StreamOffset, int FileIndex)> _unsentEndRecords = new();
     private int _currentFileIndex = -1;
 
@@ -53,7 +53,7 @@ internal sealed class OutgoingFileWorker(
     public (SendItem Item, long AckedBytes, long Size) GetProgress()
     {
         var acknowledged = buffer.StartOffset;
-        var checkpoint = _progress.AdvanceTo(acknowledged);
+        var checkpoint = _progressTracker.AdvanceTo(acknowledged);
         return (items[checkpoint.FileIndex], checkpoint.GetAckedBytes(acknowledged), checkpoint.FileSize);
     }
 
@@ -68,7 +68,7 @@ internal sealed class OutgoingFileWorker(
         DequeueSentEndRecords();
         foreach (var (_, fileIndex) in _unsentEndRecords)
         {
-            results.SetSentOffer(fileIndex, null);
+            results.SetFullySentFileOffer(fileIndex, null);
         }
     }
 
@@ -141,7 +141,7 @@ internal sealed class OutgoingFileWorker(
             var item = items[fileIndex];
             using var source = SourceFile.Open(item.LocalPath);
             var offer = new FileOffer(fileIndex, item.RemoteName, source.Length, source.ModifiedAtUnixMs);
-            if (results.GetSentOffer(fileIndex) is { } sent && sent == offer with { Digest = sent.Digest })
+            if (results.GetFullySentFileOffer(fileIndex) is { } sent && sent == offer with { Digest = sent.Digest })
             {
                 offer = sent;
             }
@@ -286,7 +286,7 @@ internal sealed class OutgoingFileWorker(
             }
 
             position += chunk.Length;
-            _progress.Add(new ProgressCheckpoint(_recordWriter.Position, offer.FileIndex, position, offer.Size));
+            _progressTracker.Add(new ProgressCheckpoint(_recordWriter.Position, offer.FileIndex, position, offer.Size));
             if (results.GetError(offer.FileIndex) is not null)
             {
                 return AbortFile(offer) ? SendOutcome.Done : SendOutcome.StreamClosed;
@@ -300,14 +300,14 @@ internal sealed class OutgoingFileWorker(
     {
         _currentFileIndex = offer.FileIndex;
         var isOpen = _recordWriter.Write(new BeginFileRecord(offer.FileIndex, position));
-        _progress.Add(new ProgressCheckpoint(_recordWriter.Position, offer.FileIndex, position, offer.Size));
+        _progressTracker.Add(new ProgressCheckpoint(_recordWriter.Position, offer.FileIndex, position, offer.Size));
         return isOpen;
     }
 
     private SendOutcome EndFile(FileOffer offer, byte[] digest)
     {
         _currentFileIndex = -1;
-        results.SetSentOffer(offer.FileIndex, offer with { Digest = digest });
+        results.SetFullySentFileOffer(offer.FileIndex, offer with { Digest = digest });
         var isOpen = _recordWriter.WriteEndFile(digest);
         DequeueSentEndRecords();
         _unsentEndRecords.Enqueue((_recordWriter.Position, offer.FileIndex));

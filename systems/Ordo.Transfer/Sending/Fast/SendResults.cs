@@ -15,11 +15,11 @@ internal sealed class SendResults
     private readonly string?[] _errors;
     private readonly bool[] _hasDigestMismatch;
     private readonly long[] _fileSizes;
-    private readonly FileOffer?[] _sentOffers;
+    private readonly FileOffer?[] _fullySentFileOffers;
     private bool _isClosed;
 
     public SendResults(IReadOnlyList<SendItem> items) =>
-        (_items, _proceedReplies, _storedNames, _errors, _hasDigestMismatch, _fileSizes, _sentOffers) = (
+        (_items, _proceedReplies, _storedNames, _errors, _hasDigestMismatch, _fileSizes, _fullySentFileOffers) = (
             items,
             new FileReply?[items.Count],
             new string?[items.Count],
@@ -56,20 +56,20 @@ internal sealed class SendResults
     /// <summary>
     /// A file that was sent to its end, in any session, with its digest; null when it was not, or its fate is known.
     /// </summary>
-    public FileOffer? GetSentOffer(int fileIndex)
+    public FileOffer? GetFullySentFileOffer(int fileIndex)
     {
         lock (_lock)
         {
-            return _sentOffers[fileIndex];
+            return _fullySentFileOffers[fileIndex];
         }
     }
 
     /// <summary>Notes that a file is sent to its end, before its last record is; null when that has not left.</summary>
-    public void SetSentOffer(int fileIndex, FileOffer? offer)
+    public void SetFullySentFileOffer(int fileIndex, FileOffer? offer)
     {
         lock (_lock)
         {
-            _sentOffers[fileIndex] = offer;
+            _fullySentFileOffers[fileIndex] = offer;
         }
     }
 
@@ -153,14 +153,14 @@ internal sealed class SendResults
                     break;
                 case FileReplyKind.Stored:
                     _storedNames[reply.FileIndex] = _items[reply.FileIndex].RemoteName + reply.NameSuffixOrReason;
-                    _sentOffers[reply.FileIndex] = null;
+                    _fullySentFileOffers[reply.FileIndex] = null;
                     break;
                 case FileReplyKind.Rejected:
                     _errors[reply.FileIndex] = $"the receiver refuses it: {reply.NameSuffixOrReason}";
                     break;
                 case FileReplyKind.DigestMismatch:
                     _hasDigestMismatch[reply.FileIndex] = true;
-                    _sentOffers[reply.FileIndex] = null;
+                    _fullySentFileOffers[reply.FileIndex] = null;
                     break;
                 default:
                     HasSessionEnded = true;

@@ -15,7 +15,7 @@ internal sealed class BinaryFraming : IRequestFraming
 
     public Instant Deadline => Instant.DistantFuture;
 
-    public void Receive(ReadOnlySpan<byte> bytes, Instant now)
+    public void AppendBytes(ReadOnlySpan<byte> bytes, Instant now)
     {
         foreach (var value in bytes)
         {

@@ -13,7 +13,7 @@ internal interface IRequestFraming
     Instant Deadline { get; }
 
     /// <summary>Takes the next bytes of the connection.</summary>
-    void Receive(ReadOnlySpan<byte> bytes, Instant now);
+    void AppendBytes(ReadOnlySpan<byte> bytes, Instant now);
 
     /// <summary>Takes notice of the time, when nothing came until the deadline.</summary>
     void Tick(Instant now);

@@ -29,7 +29,7 @@ internal sealed class TextFraming : IRequestFraming
 
     public Instant Deadline => _pendingLength > 0 ? _lastReceivedAt + IdleTimeout : Instant.DistantFuture;
 
-    public void Receive(ReadOnlySpan<byte> bytes, Instant now)
+    public void AppendBytes(ReadOnlySpan<byte> bytes, Instant now)
     {
         _lastReceivedAt = now;
         foreach (var character in bytes)

@@ -12,7 +12,7 @@ namespace Ordo.Chord.Tests.Core.Keys;
 /// </summary>
 public sealed class KeyStoreTests
 {
-    private static readonly TimeSpan Retention = TimeSpan.FromHours(1);
+    private static readonly TimeSpan TombstoneRetention = TimeSpan.FromHours(1);
     private static readonly IdSpace FourBitSpace = new(4, KeyHashAlgorithm.Sha1);
 
     private static Gen<StoreEntry> EntryGenerator =>
@@ -32,7 +32,7 @@ public sealed class KeyStoreTests
     public void Store_matches_a_dictionary_model() =>
         Prop.ForAll(EntryGenerator.ListOf().ToArbitrary(), entries =>
             {
-                var store = new KeyStore(Retention);
+                var store = new KeyStore(TombstoneRetention);
                 var model = new Dictionary<EntryName, StoreEntry>();
                 foreach (var entry in entries)
                 {
@@ -47,7 +47,7 @@ public sealed class KeyStoreTests
 
                 Assert.Equal(model.Count, store.Count);
                 Assert.Equal(model.Values.Count(entry => !entry.IsTombstone), store.LiveKeyCount);
-                Assert.Equal(model.Values.Sum(entry => (long)entry.Size), store.SizeInBytes);
+                Assert.Equal(model.Values.Sum(entry => (long)entry.SizeInBytes), store.SizeInBytes);
                 for (var from = 0; from < 16; from++)
                 {
                     for (var to = 0; to < 16; to++)
@@ -59,7 +59,7 @@ public sealed class KeyStoreTests
                             .ThenBy(entry => entry.Name.Key, StringComparer.Ordinal);
                         Assert.Equal(
                             expected.Select(entry => entry.Name),
-                            store.GetRange(start, end).Select(entry => entry.Name)
+                            store.GetEntriesInRange(start, end).Select(entry => entry.Name)
                         );
                     }
                 }
@@ -72,7 +72,7 @@ public sealed class KeyStoreTests
             {
                 // Two different states with the same version do not exist.
                 var unique = entries.DistinctBy(entry => (entry.Name, entry.Version)).ToList();
-                var (forwardStore, reverseStore) = (new KeyStore(Retention), new KeyStore(Retention));
+                var (forwardStore, reverseStore) = (new KeyStore(TombstoneRetention), new KeyStore(TombstoneRetention));
                 unique.ForEach(entry => forwardStore.MergeEntry(entry, default));
                 unique.Reverse();
                 unique.ForEach(entry => reverseStore.MergeEntry(entry, default));
@@ -93,7 +93,7 @@ public sealed class KeyStoreTests
     [InlineData(ulong.MaxValue)]
     public void Key_stays_writable_after_a_forged_huge_version_counter(ulong counter)
     {
-        var store = new KeyStore(Retention);
+        var store = new KeyStore(TombstoneRetention);
         var forged = new StoreEntry(
             new EntryName(FourBitSpace.NumberToId(3), "k"),
             "forged",
@@ -114,7 +114,7 @@ public sealed class KeyStoreTests
     public void Tombstones_expire_together_on_all_replicas_and_versions_keep_increasing()
     {
         var name = new EntryName(FourBitSpace.NumberToId(3), "k");
-        var (owner, replica) = (new KeyStore(Retention), new KeyStore(Retention));
+        var (owner, replica) = (new KeyStore(TombstoneRetention), new KeyStore(TombstoneRetention));
         var tombstone = StoreEntry.CreateNextVersion(
             StoreEntry.CreateNextVersion(null, name, "x", 7, owner.MaxPurgedVersionCounter),
             name,
@@ -127,7 +127,7 @@ public sealed class KeyStoreTests
         replica.MergeEntry(owner.WithTombstoneAge(owner.Find(name)!, later), later);
         Assert.Equal(1, replica.Count);
 
-        var end = default(Instant) + Retention;
+        var end = default(Instant) + TombstoneRetention;
         owner.PurgeTombstones(end);
         replica.PurgeTombstones(end);
         Assert.Equal((0, 0), (owner.Count, replica.Count));

@@ -28,7 +28,7 @@ public sealed class RangeSyncTests
         }
 
         var (digestCount, transferredCount) = (0, 0);
-        ring.World.Network.OnSent = envelope =>
+        ring.World.Network.OnMessageSent = envelope =>
         {
             digestCount += envelope.Message switch
             {
@@ -69,10 +69,10 @@ public sealed class RangeSyncTests
         }
 
         var largestMessageBytes = 0;
-        ring.World.Network.OnSent = envelope =>
+        ring.World.Network.OnMessageSent = envelope =>
             largestMessageBytes = Math.Max(
                 largestMessageBytes,
-                envelope.Message is StoreRequest storeRequest ? storeRequest.Entries.Sum(entry => entry.Size) : 0
+                envelope.Message is StoreRequest storeRequest ? storeRequest.Entries.Sum(entry => entry.SizeInBytes) : 0
             );
         var joiner = ring.JoinNode(node);
         ring.RunUntilStable();

@@ -7,8 +7,8 @@ namespace Ordo.Chord.Tests.Core.Registry;
 public sealed class FailureDetectorTests
 {
     private static readonly FailureDetectorOptions Options = new();
-    private static readonly ProbeOutcome ConnectionFailed = new ProbeOutcome.ConnectionFailed();
-    private static readonly ProbeOutcome TimedOut = new ProbeOutcome.TimedOut();
+    private static readonly ProbeOutcome ConnectionFailedOutcome = new ProbeOutcome.ConnectionFailed();
+    private static readonly ProbeOutcome TimedOutOutcome = new ProbeOutcome.TimedOut();
 
     private readonly FailureDetector _detector = new(Options);
     private RegistryTable _table = RegistryTableTests.CreateTable(5, 2);
@@ -34,8 +34,8 @@ public sealed class FailureDetectorTests
     public void Node_is_dead_after_two_consecutive_connection_failures()
     {
         ProbeSuccessfully();
-        Assert.Null(RunProbe(ConnectionFailed));
-        Assert.NotNull(RunProbe(ConnectionFailed));
+        Assert.Null(RunProbe(ConnectionFailedOutcome));
+        Assert.NotNull(RunProbe(ConnectionFailedOutcome));
     }
 
     [Fact]
@@ -44,7 +44,7 @@ public sealed class FailureDetectorTests
         for (var i = 0; i < 10; i++)
         {
             ProbeSuccessfully();
-            Assert.Null(RunProbe(ConnectionFailed));
+            Assert.Null(RunProbe(ConnectionFailedOutcome));
         }
     }
 
@@ -54,7 +54,7 @@ public sealed class FailureDetectorTests
         ProbeSuccessfully();
         AdvanceTime(0.5);
         Assert.Contains(24, StartDueProbes());
-        CompleteProbe(ConnectionFailed);
+        CompleteProbe(ConnectionFailedOutcome);
         AdvanceTime(0.1);
         Assert.Contains(24, StartDueProbes());
     }
@@ -64,42 +64,42 @@ public sealed class FailureDetectorTests
     {
         for (var i = 0; i < 9; i++)
         {
-            Assert.Null(RunProbe(ConnectionFailed));
+            Assert.Null(RunProbe(ConnectionFailedOutcome));
             AdvanceTime(1);
         }
 
         AdvanceTime(1);
-        Assert.NotNull(RunProbe(ConnectionFailed));
+        Assert.NotNull(RunProbe(ConnectionFailedOutcome));
     }
 
     [Fact]
     public void Node_is_dead_after_two_consecutive_timeouts()
     {
         ProbeSuccessfully();
-        Assert.Null(RunProbe(TimedOut, seconds: 2));
+        Assert.Null(RunProbe(TimedOutOutcome, seconds: 2));
         ProbeSuccessfully();
-        Assert.Null(RunProbe(TimedOut, seconds: 2));
-        Assert.Equal("it does not answer", RunProbe(TimedOut, seconds: 2));
+        Assert.Null(RunProbe(TimedOutOutcome, seconds: 2));
+        Assert.Equal("it does not answer", RunProbe(TimedOutOutcome, seconds: 2));
     }
 
     [Fact]
     public void Timeout_during_a_local_process_pause_is_ignored()
     {
         ProbeSuccessfully();
-        Assert.Null(RunProbe(TimedOut, seconds: 2));
+        Assert.Null(RunProbe(TimedOutOutcome, seconds: 2));
         AdvanceTime(0.1);
         Assert.Contains(24, StartDueProbes());
         AdvanceTime(60);
-        Assert.Null(CompleteProbe(TimedOut));
+        Assert.Null(CompleteProbe(TimedOutOutcome));
     }
 
     [Fact]
     public void Error_response_counts_as_alive()
     {
         ProbeSuccessfully();
-        Assert.Null(RunProbe(ConnectionFailed));
+        Assert.Null(RunProbe(ConnectionFailedOutcome));
         Assert.Null(RunProbe(new ProbeOutcome.RespondedWithoutId()));
-        Assert.Null(RunProbe(ConnectionFailed));
+        Assert.Null(RunProbe(ConnectionFailedOutcome));
     }
 
     [Fact]
@@ -131,7 +131,7 @@ public sealed class FailureDetectorTests
         StartDueProbes();
         _table = _table.WithoutNode(24)!;
         _detector.UpdateRegistryTable(_table, _now);
-        Assert.Null(_detector.CompleteProbe(removedNode, ConnectionFailed, _now));
+        Assert.Null(_detector.CompleteProbe(removedNode, ConnectionFailedOutcome, _now));
         Assert.Empty(StartDueProbes());
     }
 

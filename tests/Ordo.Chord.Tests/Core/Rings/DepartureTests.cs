@@ -11,7 +11,7 @@ public sealed class DepartureTests
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(1);
 
-    private static IEnumerable<ulong> Seeds =>
+    private static IEnumerable<ulong> RandomSeeds =>
         TestSeed.GetSeeds(TestRun.ChooseRoundCountByTier(defaultTier: 20, higherTiers: 200), variableCount: 0);
 
     [Theory]
@@ -21,7 +21,7 @@ public sealed class DepartureTests
     [InlineData(6, 3)]
     public void No_key_is_lost_when_all_old_nodes_leave_right_after_a_join(int oldNodeCount, int replicas)
     {
-        foreach (var seed in Seeds)
+        foreach (var seed in RandomSeeds)
         {
             var ring = new SimulatedRingHarness(new ChordOptions(IdSpace.Sha1) { ReplicationFactor = replicas }, seed);
             var existingNodes = ring.CreateNodes(oldNodeCount);
@@ -45,7 +45,7 @@ public sealed class DepartureTests
     [Fact]
     public void No_key_is_lost_when_all_but_one_node_of_a_registry_ring_leave()
     {
-        foreach (var seed in Seeds)
+        foreach (var seed in RandomSeeds)
         {
             var ring = new SimulatedRingHarness(
                 new ChordOptions(new IdSpace(16, KeyHashAlgorithm.Sha1)) { UsesRegistry = true, ReplicationFactor = 1 },
@@ -76,7 +76,7 @@ public sealed class DepartureTests
     [InlineData(8)]
     public void A_whole_ring_stops_without_an_error_and_its_last_node_has_every_key(int count)
     {
-        foreach (var seed in Seeds)
+        foreach (var seed in RandomSeeds)
         {
             var ring = new SimulatedRingHarness(new ChordOptions(IdSpace.Sha1) { ReplicationFactor = 1 }, seed);
             var nodes = ring.CreateNodes(count);
@@ -217,7 +217,7 @@ public sealed class DepartureTests
         var joiner = ring.World.AddNode();
 
         // The joiner enters the ring, but its first Notify is lost, and so is everything after it.
-        ring.World.Network.OnSent = envelope =>
+        ring.World.Network.OnMessageSent = envelope =>
         {
             if (envelope.From == joiner.Self && envelope.Message is NotifyRequest)
             {
@@ -235,7 +235,7 @@ public sealed class DepartureTests
     [Fact]
     public void Mass_departures_lose_no_key_silently()
     {
-        foreach (var seed in Seeds)
+        foreach (var seed in RandomSeeds)
         {
             var violation = Record.Exception(() => MassDepartureScenario.Run(seed));
             Assert.True(violation is null, $"seed {seed}: {violation}");

@@ -42,7 +42,7 @@ public sealed class OperationTests
         var ring = new SimulatedRingHarness();
         var nodes = ring.CreateNodes(5);
         Operation? sent = null;
-        ring.World.Network.OnSent = envelope => sent = envelope.Message as Operation ?? sent;
+        ring.World.Network.OnMessageSent = envelope => sent = envelope.Message as Operation ?? sent;
         var owner = ring.FindOwner("k");
         var client = nodes.Find(node => node != owner)!;
         Assert.Equal(OutcomeKind.Success, ring.ExecuteOperation(client, OperationKind.Put, "k", "first").Kind);

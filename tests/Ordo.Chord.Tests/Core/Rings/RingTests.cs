@@ -50,7 +50,7 @@ public sealed class RingTests
         var before = ring.World.GetNodes().ToDictionary(node => node, node => node.ChordNode.Store.LiveKeyCount);
         var fetched = 0;
         var stored = 0;
-        ring.World.Network.OnSent = envelope =>
+        ring.World.Network.OnMessageSent = envelope =>
         {
             fetched += envelope.Message is FetchResponse page ? page.Entries.Count : 0;
             stored += envelope.Message is StoreRequest storeRequest ? storeRequest.Entries.Count : 0;

@@ -5,8 +5,8 @@ namespace Ordo.CommandLine.Tests.Commands;
 /// <summary>What the shared options take, and the one line with which they refuse the rest.</summary>
 public sealed class CliOptionsTests
 {
-    private readonly Option<long?> _numberOption = CliOptions.NumberOption("--count", "How many.", 1, 100);
-    private readonly Option<long?> _unboundedNumberOption = CliOptions.NumberOption(
+    private readonly Option<long?> _numberOption = CliOptions.IntegerOption("--count", "How many.", 1, 100);
+    private readonly Option<long?> _unboundedNumberOption = CliOptions.IntegerOption(
         "--start",
         "The first.",
         0,

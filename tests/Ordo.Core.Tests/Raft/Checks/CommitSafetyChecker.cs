@@ -8,14 +8,14 @@ namespace Ordo.Raft.Tests.Checks;
 /// </summary>
 internal sealed class CommitSafetyChecker : IStepObserver
 {
-    private readonly List<(Term Term, Term CommitTerm)> _committedTerms = [default];
+    private readonly List<(Term Term, Term CommitTerm)> _committedTermsByIndex = [default];
 
     /// <summary>Everything up to here was committed somewhere at some time.</summary>
-    public LogIndex HighestCommitIndex => new(_committedTerms.Count - 1);
+    public LogIndex HighestCommitIndex => new(_committedTermsByIndex.Count - 1);
 
     public void OnStepEnded(RaftTestCluster cluster, RaftTestMember member, RaftEffects effects)
     {
-        var machine = member.Machine;
+        var machine = member.RaftMachine;
         Assert.True(machine.CommitIndex <= machine.LastIndex, $"Member {member.Id} commits beyond its log.");
         while (HighestCommitIndex < machine.CommitIndex)
         {
@@ -45,8 +45,8 @@ internal sealed class CommitSafetyChecker : IStepObserver
     /// </summary>
     private void AssertHasCommittedEntry(RaftTestMember member, LogIndex index)
     {
-        var machine = member.Machine;
-        var (term, commitTerm) = _committedTerms[(int)index.Value];
+        var machine = member.RaftMachine;
+        var (term, commitTerm) = _committedTermsByIndex[(int)index.Value];
         if (index <= machine.CommitIndex || (machine.Role == RaftRole.Leader && machine.Term > commitTerm))
         {
             var found = machine.TermAt(index);
@@ -75,7 +75,7 @@ internal sealed class CommitSafetyChecker : IStepObserver
             );
         }
 
-        _committedTerms.Add((term, machine.Term));
+        _committedTermsByIndex.Add((term, machine.Term));
     }
 
     /// <summary>
@@ -84,7 +84,7 @@ internal sealed class CommitSafetyChecker : IStepObserver
     /// </summary>
     private static bool CouldBeElected(List<RaftTestMember> voters, RaftTestMember candidate)
     {
-        var lastEntry = candidate.Disk.LastEntry;
-        return 2 * voters.Count(m => m.Disk.LastEntry.CompareTo(lastEntry) <= 0) > voters.Count;
+        var lastEntry = candidate.Disk.LastTermAndIndex;
+        return 2 * voters.Count(m => m.Disk.LastTermAndIndex.CompareTo(lastEntry) <= 0) > voters.Count;
     }
 }

@@ -6,15 +6,15 @@ namespace Ordo.Raft.Tests.Checks;
 /// <summary>Election Safety (paper figure 3): at most one leader can be elected in a given term.</summary>
 internal sealed class ElectionSafetyChecker : IStepObserver
 {
-    private readonly Dictionary<Term, MemberId> _leaders = [];
+    private readonly Dictionary<Term, MemberId> _leaderByTerm = [];
 
     public void OnStepEnded(RaftTestCluster cluster, RaftTestMember member, RaftEffects effects)
     {
-        if (member.Machine.Role == RaftRole.Leader && !_leaders.TryAdd(member.Machine.Term, member.Id))
+        if (member.RaftMachine.Role == RaftRole.Leader && !_leaderByTerm.TryAdd(member.RaftMachine.Term, member.Id))
         {
             Assert.True(
-                _leaders[member.Machine.Term] == member.Id,
-                $"Members {_leaders[member.Machine.Term]} and {member.Id} both lead term {member.Machine.Term}."
+                _leaderByTerm[member.RaftMachine.Term] == member.Id,
+                $"Members {_leaderByTerm[member.RaftMachine.Term]} and {member.Id} both lead term {member.RaftMachine.Term}."
             );
         }
     }

@@ -18,7 +18,7 @@ internal sealed class LogMatchingChecker : IStepObserver
 
     public void OnStepEnded(RaftTestCluster cluster, RaftTestMember member, RaftEffects effects)
     {
-        var machine = member.Machine;
+        var machine = member.RaftMachine;
         var lastEntry = (machine.LastIndex, machine.TermAt(machine.LastIndex) ?? default);
         if (_lastCheckedEntryByMember.TryGetValue(member.Id, out var before) && before == lastEntry)
         {

@@ -8,7 +8,7 @@ internal sealed class PersistBeforeSendChecker : IStepObserver
 {
     public void OnStepEnded(RaftTestCluster cluster, RaftTestMember member, RaftEffects effects)
     {
-        foreach (var (to, message) in effects.Messages)
+        foreach (var (to, message) in effects.MessagesToSend)
         {
             CheckMessage(cluster, member, to, (RaftMessage)message);
         }
@@ -53,16 +53,16 @@ internal sealed class PersistBeforeSendChecker : IStepObserver
     /// </summary>
     private static bool HasPersistedUpTo(RaftTestMember member, RaftTestMember leader, Term term, LogIndex matchIndex)
     {
-        var entryTerm = member.Machine.TermAt(matchIndex);
-        var isLeader = leader.IsUp && leader.Machine.Role == RaftRole.Leader && leader.Machine.Term == term;
-        return matchIndex < member.Machine.LastCompactedIndex
+        var entryTerm = member.RaftMachine.TermAt(matchIndex);
+        var isLeader = leader.IsUp && leader.RaftMachine.Role == RaftRole.Leader && leader.RaftMachine.Term == term;
+        return matchIndex < member.RaftMachine.LastCompactedIndex
             || (
                 entryTerm is { } localTerm
                 && member.Disk.ContainsEntry(matchIndex, localTerm)
                 && (
                     !isLeader
-                    || matchIndex < leader.Machine.LastCompactedIndex
-                    || leader.Machine.TermAt(matchIndex) == localTerm
+                    || matchIndex < leader.RaftMachine.LastCompactedIndex
+                    || leader.RaftMachine.TermAt(matchIndex) == localTerm
                 )
             );
     }

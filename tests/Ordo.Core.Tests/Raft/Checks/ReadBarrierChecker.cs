@@ -7,34 +7,34 @@ namespace Ordo.Raft.Tests.Checks;
 /// </summary>
 internal sealed class ReadBarrierChecker(CommitSafetyChecker commitChecker) : IStepObserver
 {
-    private readonly Dictionary<long, LogIndex> _commitIndexByTicket = [];
+    private readonly Dictionary<long, LogIndex> _commitIndexByBarrierId = [];
 
     /// <summary>How many barriers passed.</summary>
     public int CompletedCount { get; private set; }
 
-    public void OnReadBarrierRequested(long ticket) =>
-        _commitIndexByTicket.Add(ticket, commitChecker.HighestCommitIndex);
+    public void OnReadBarrierRequested(long barrierId) =>
+        _commitIndexByBarrierId.Add(barrierId, commitChecker.HighestCommitIndex);
 
     public void OnStepEnded(RaftTestCluster cluster, RaftTestMember member, RaftEffects effects)
     {
-        foreach (var (ticket, index) in effects.CompletedReadBarriers)
+        foreach (var (barrierId, index) in effects.CompletedReadBarriers)
         {
             Assert.True(
-                _commitIndexByTicket.Remove(ticket, out var committed),
-                $"Barrier {ticket} is answered twice or was never asked for."
+                _commitIndexByBarrierId.Remove(barrierId, out var committed),
+                $"Barrier {barrierId} is answered twice or was never asked for."
             );
             Assert.True(
                 index >= committed,
-                $"Barrier {ticket} holds at {index}, but {committed} was committed when it was asked for."
+                $"Barrier {barrierId} holds at {index}, but {committed} was committed when it was asked for."
             );
             CompletedCount++;
         }
 
-        foreach (var ticket in effects.FailedReadBarriers)
+        foreach (var barrierId in effects.FailedReadBarriers)
         {
             Assert.True(
-                _commitIndexByTicket.Remove(ticket),
-                $"Barrier {ticket} is answered twice or was never asked for."
+                _commitIndexByBarrierId.Remove(barrierId),
+                $"Barrier {barrierId} is answered twice or was never asked for."
             );
         }
     }

@@ -28,7 +28,7 @@ internal sealed class FakeRaftDisk
     public LogIndex SnapshotIndex => Snapshot?.Index ?? default;
 
     /// <summary>The end of the log that a restart would find: what an election compares (paper §5.4.1).</summary>
-    public (Term Term, LogIndex Index) LastEntry
+    public (Term Term, LogIndex Index) LastTermAndIndex
     {
         get
         {

@@ -9,7 +9,7 @@ internal interface IStepObserver
     void OnStepEnded(RaftTestCluster cluster, RaftTestMember member, RaftEffects effects);
 
     /// <summary>A barrier is about to be asked for.</summary>
-    void OnReadBarrierRequested(long ticket) { }
+    void OnReadBarrierRequested(long barrierId) { }
 
     /// <summary>A member restarted from its disk.</summary>
     void OnRestarted(RaftTestMember member) { }

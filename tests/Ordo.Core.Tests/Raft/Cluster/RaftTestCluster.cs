@@ -50,20 +50,20 @@ internal sealed class RaftTestCluster
         var member = this[packet.To];
         if (member.IsUp)
         {
-            member.Machine.Receive(packet.From, packet.Message, member.Now);
+            member.RaftMachine.Receive(packet.From, packet.Message, member.Now);
             EndStep(member);
         }
     }
 
     public void TickMember(RaftTestMember member)
     {
-        member.Machine.Tick(member.Now);
+        member.RaftMachine.Tick(member.Now);
         EndStep(member);
     }
 
     public bool TryPropose(RaftTestMember member, MemberId origin, string command)
     {
-        var accepted = member.Machine.TryPropose(origin, Encoding.UTF8.GetBytes(command));
+        var accepted = member.RaftMachine.TryPropose(origin, Encoding.UTF8.GetBytes(command));
         EndStep(member);
         return accepted;
     }
@@ -73,38 +73,38 @@ internal sealed class RaftTestCluster
     {
         var command = new ByteWriter();
         membership.Write(command);
-        var accepted = member.Machine.TryProposeMembershipChange(member.Id, command.WrittenMemory.ToArray());
+        var accepted = member.RaftMachine.TryProposeMembershipChange(member.Id, command.WrittenMemory.ToArray());
         EndStep(member);
         return accepted;
     }
 
-    public void RequestReadBarrier(RaftTestMember member, long ticket)
+    public void RequestReadBarrier(RaftTestMember member, long barrierId)
     {
         foreach (var observer in _observers)
         {
-            observer.OnReadBarrierRequested(ticket);
+            observer.OnReadBarrierRequested(barrierId);
         }
 
-        member.Machine.RequestReadBarrier(ticket);
+        member.RaftMachine.RequestReadBarrier(barrierId);
         EndStep(member);
     }
 
     public bool TryTransferLeadership(RaftTestMember member, MemberId to)
     {
-        var accepted = member.Machine.TryTransferLeadership(to, member.Now);
+        var accepted = member.RaftMachine.TryTransferLeadership(to, member.Now);
         EndStep(member);
         return accepted;
     }
 
     public void DisconnectPeer(RaftTestMember member, MemberId peer)
     {
-        member.Machine.OnPeerDisconnected(peer, member.Now);
+        member.RaftMachine.OnPeerDisconnected(peer, member.Now);
         EndStep(member);
     }
 
     public void ConnectPeer(RaftTestMember member, MemberId peer)
     {
-        member.Machine.OnPeerConnected(peer);
+        member.RaftMachine.OnPeerConnected(peer);
         EndStep(member);
     }
 
@@ -114,7 +114,7 @@ internal sealed class RaftTestCluster
         var batch = member.FlushingBatch ?? throw new InvalidOperationException($"Member {member.Id} flushes nothing.");
         member.FlushingBatch = null;
         member.Disk.Persist(batch);
-        member.Machine.OnPersisted(batch.PersistId);
+        member.RaftMachine.OnPersisted(batch.PersistId);
         EndStep(member);
     }
 
@@ -125,7 +125,7 @@ internal sealed class RaftTestCluster
     {
         var snapshot = member.PendingSnapshotInstalls.Dequeue();
         member.Disk.SaveSnapshot(snapshot);
-        var installed = member.Machine.TryInstallSnapshot(
+        var installed = member.RaftMachine.TryInstallSnapshot(
             snapshot.Index,
             snapshot.Term,
             RaftTestMember.ReadMembership(snapshot)
@@ -143,7 +143,7 @@ internal sealed class RaftTestCluster
     public void FailSnapshotInstall(RaftTestMember member)
     {
         var snapshot = member.PendingSnapshotInstalls.Dequeue();
-        member.Machine.OnSnapshotWriteFailed(snapshot.Index, member.Now);
+        member.RaftMachine.OnSnapshotWriteFailed(snapshot.Index, member.Now);
         EndStep(member);
     }
 
@@ -160,7 +160,7 @@ internal sealed class RaftTestCluster
     /// <summary>The disk of a member has no room, or has room again.</summary>
     public void SetFreeSpace(RaftTestMember member, bool hasFreeSpace)
     {
-        member.Machine.OnFreeSpaceChanged(hasFreeSpace, member.Now);
+        member.RaftMachine.OnFreeSpaceChanged(hasFreeSpace, member.Now);
         EndStep(member);
     }
 
@@ -171,7 +171,7 @@ internal sealed class RaftTestCluster
         {
             member.ShouldOpenSnapshot = false;
             member.OpenedSnapshot = snapshot;
-            member.Machine.OnSnapshotOpened(snapshot.GetPart(0, 0));
+            member.RaftMachine.OnSnapshotOpened(snapshot.GetPart(0, 0));
             EndStep(member);
         }
     }
@@ -179,12 +179,15 @@ internal sealed class RaftTestCluster
     /// <summary>Makes the state durable as a snapshot and cuts memory and disk behind it.</summary>
     public void CompactLog(RaftTestMember member, int retainEntries)
     {
-        if (member.AppliedIndex > member.Disk.SnapshotIndex && member.Machine.TermAt(member.AppliedIndex) is { } term)
+        if (
+            member.AppliedIndex > member.Disk.SnapshotIndex
+            && member.RaftMachine.TermAt(member.AppliedIndex) is { } term
+        )
         {
             member.Disk.SaveSnapshot(member.CreateSnapshot(term));
         }
 
-        member.Machine.CompactLog(member.Disk.SnapshotIndex, retainEntries, retainBytes: long.MaxValue);
+        member.RaftMachine.CompactLog(member.Disk.SnapshotIndex, retainEntries, retainBytes: long.MaxValue);
         member.Disk.CompactTo(member.Disk.SnapshotIndex - retainEntries);
         EndStep(member);
     }
@@ -213,13 +216,13 @@ internal sealed class RaftTestCluster
 
     private void EndStep(RaftTestMember member)
     {
-        var effects = member.Machine.CollectEffects(diskIdle: member.FlushingBatch is null);
+        var effects = member.RaftMachine.CollectEffects(diskIdle: member.FlushingBatch is null);
         foreach (var observer in _observers)
         {
             observer.OnStepEnded(this, member, effects);
         }
 
-        foreach (var (to, message) in effects.Messages)
+        foreach (var (to, message) in effects.MessagesToSend)
         {
             if (!IsLinkCut(member.Id, to))
             {
@@ -239,7 +242,7 @@ internal sealed class RaftTestCluster
                 offset,
                 Math.Min(SnapshotPartBytes, member.OpenedSnapshot.Bytes.Length - (int)offset)
             );
-            member.SnapshotJobs.Enqueue(() => member.Machine.OnSnapshotPartRead(to, part));
+            member.SnapshotJobs.Enqueue(() => member.RaftMachine.OnSnapshotPartRead(to, part));
         }
 
         foreach (var part in effects.ReceivedSnapshotParts)
@@ -247,13 +250,13 @@ internal sealed class RaftTestCluster
             member.SnapshotJobs.Enqueue(() =>
             {
                 member.ReceiveSnapshotPart(part);
-                member.Machine.OnSnapshotPartWritten(part.Index, part.EndOffset);
+                member.RaftMachine.OnSnapshotPartWritten(part.Index, part.EndOffset);
             });
         }
 
         member.OpenedSnapshot = effects.ShouldCloseSnapshot ? null : member.OpenedSnapshot;
         member.ShouldOpenSnapshot |= effects.ShouldOpenSnapshot;
-        member.Machine.ClearEffects();
+        member.RaftMachine.ClearEffects();
         if (!DeferSnapshotJobs)
         {
             RunSnapshotJobs(member);

@@ -10,7 +10,7 @@ namespace Ordo.Raft.Tests.Cluster;
 internal sealed class RaftTestMember(RaftOptions options)
 {
     private readonly List<string> _appliedCommands = [];
-    private RaftMachine? _machine;
+    private RaftMachine? _raftMachine;
 
     public MemberId Id => options.Self;
 
@@ -18,9 +18,9 @@ internal sealed class RaftTestMember(RaftOptions options)
 
     public FakeRaftDisk Disk { get; } = new();
 
-    public bool IsUp => _machine is not null;
+    public bool IsUp => _raftMachine is not null;
 
-    public RaftMachine Machine => _machine ?? throw new InvalidOperationException($"Member {Id} is down.");
+    public RaftMachine RaftMachine => _raftMachine ?? throw new InvalidOperationException($"Member {Id} is down.");
 
     public Instant Now { get; set; }
 
@@ -67,10 +67,10 @@ internal sealed class RaftTestMember(RaftOptions options)
             RestoreSnapshot(snapshot);
         }
 
-        _machine = new RaftMachine(options, Disk.Recover(), seed, Now);
+        _raftMachine = new RaftMachine(options, Disk.Recover(), seed, Now);
     }
 
-    public void Stop() => _machine = null;
+    public void Stop() => _raftMachine = null;
 
     /// <summary>Takes a part as a driver does, whatever the machine gives.</summary>
     public void ReceiveSnapshotPart(SnapshotPart part)

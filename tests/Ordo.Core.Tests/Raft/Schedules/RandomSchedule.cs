@@ -19,9 +19,9 @@ internal sealed class RandomSchedule
     private readonly ReadBarrierChecker _barrierChecker;
     private readonly CommitSafetyChecker _commitChecker = new();
     private readonly ScheduleStatistics _statistics;
-    private readonly (string Kind, int Weight, Action Run)[] _actions;
+    private readonly (string Kind, int Weight, Action Run)[] _weightedActions;
     private readonly int _totalWeight;
-    private long _lastTicket;
+    private long _lastBarrierId;
     private long _commandCount;
 
     public RandomSchedule(ulong seed, ScheduleStatistics statistics, params IStepObserver[] extraObservers)
@@ -51,7 +51,7 @@ internal sealed class RandomSchedule
         {
             DeferSnapshotJobs = true,
         };
-        _actions =
+        _weightedActions =
         [
             ("delivered", 250, DeliverPacket),
             ("tick", 40, Tick),
@@ -77,7 +77,7 @@ internal sealed class RandomSchedule
             ("heal", 3, _cluster.HealLinks),
             ("change requested", changeWeight, ChangeMembership),
         ];
-        _totalWeight = _actions.Sum(action => action.Weight);
+        _totalWeight = _weightedActions.Sum(action => action.Weight);
     }
 
     public void Run()
@@ -122,14 +122,14 @@ internal sealed class RandomSchedule
     {
         var roll = _random.Next(_totalWeight);
         var index = 0;
-        while (roll >= _actions[index].Weight)
+        while (roll >= _weightedActions[index].Weight)
         {
-            roll -= _actions[index].Weight;
+            roll -= _weightedActions[index].Weight;
             index++;
         }
 
-        _actions[index].Run();
-        _statistics.Increment(_actions[index].Kind);
+        _weightedActions[index].Run();
+        _statistics.Increment(_weightedActions[index].Kind);
     }
 
     private RaftTestMember PickMember() => _cluster.Members[_random.Next(_cluster.Members.Count)];
@@ -149,7 +149,7 @@ internal sealed class RandomSchedule
         return null;
     }
 
-    private RaftTestMember? PickLeader() => PickMember(m => m.Machine.Role == RaftRole.Leader);
+    private RaftTestMember? PickLeader() => PickMember(m => m.RaftMachine.Role == RaftRole.Leader);
 
     /// <summary>Mostly the oldest packet; sometimes any, so that it overtakes.</summary>
     private int PickPacketIndex() => _random.NextBool(0.7) ? 0 : _random.Next(_cluster.InFlightPackets.Count);
@@ -198,7 +198,7 @@ internal sealed class RandomSchedule
         foreach (var member in _cluster.Members)
         {
             member.Now += duration;
-            if (member.IsUp && member.Now >= member.Machine.NextTickAt)
+            if (member.IsUp && member.Now >= member.RaftMachine.NextTickAt)
             {
                 _cluster.TickMember(member);
             }
@@ -236,7 +236,7 @@ internal sealed class RandomSchedule
     {
         if ((_random.NextBool(0.5) ? PickLeader() : PickMember(_ => true)) is { } member)
         {
-            _cluster.RequestReadBarrier(member, ++_lastTicket);
+            _cluster.RequestReadBarrier(member, ++_lastBarrierId);
         }
     }
 
@@ -349,7 +349,7 @@ internal sealed class RandomSchedule
             return;
         }
 
-        var (membership, member) = (leader.Machine.Membership, PickMember().Id);
+        var (membership, member) = (leader.RaftMachine.Membership, PickMember().Id);
         var voters = membership.Voters.Where(voter => voter != member).ToList();
         var learners = membership.Learners.Where(learner => learner != member).ToList();
         (_random.NextBool(0.5) || voters.Count == 0 ? voters : learners).AddRange(
@@ -435,17 +435,17 @@ internal sealed class RandomSchedule
     private static string DescribeMember(RaftTestMember member) =>
         !member.IsUp
             ? $"{member.Id} is down"
-            : $"{member.Id} {member.Machine.Role} in {member.Machine.Term}, {member.Machine.CommitIndex} of {member.Machine.LastIndex}, voters {string.Join(' ', member.Machine.Membership.Voters)}, learners {string.Join(' ', member.Machine.Membership.Learners)}";
+            : $"{member.Id} {member.RaftMachine.Role} in {member.RaftMachine.Term}, {member.RaftMachine.CommitIndex} of {member.RaftMachine.LastIndex}, voters {string.Join(' ', member.RaftMachine.Membership.Voters)}, learners {string.Join(' ', member.RaftMachine.Membership.Learners)}";
 
     private void ProposeIfMissing(string command)
     {
         if (
-            _cluster.Members.FirstOrDefault(m => m.IsUp && m.Machine.Role == RaftRole.Leader) is { } leader
+            _cluster.Members.FirstOrDefault(m => m.IsUp && m.RaftMachine.Role == RaftRole.Leader) is { } leader
             && !Enumerable
-                .Range(0, (int)(leader.Machine.LastIndex - leader.Machine.LastCompactedIndex))
+                .Range(0, (int)(leader.RaftMachine.LastIndex - leader.RaftMachine.LastCompactedIndex))
                 .Any(i =>
                     leader
-                        .Machine.EntryAt(leader.Machine.LastCompactedIndex + 1 + i)
+                        .RaftMachine.EntryAt(leader.RaftMachine.LastCompactedIndex + 1 + i)
                         .Command.Span.SequenceEqual(System.Text.Encoding.UTF8.GetBytes(command))
                 )
         )
@@ -458,10 +458,10 @@ internal sealed class RandomSchedule
     private IEnumerable<RaftTestMember> GetCurrentMembers(string lastCommand) =>
         _cluster
             .Members.First(m => m.IsUp && m.AppliedCommands.Contains(lastCommand))
-            .Machine.Membership.AllMembers.Select(id => _cluster[id]);
+            .RaftMachine.Membership.AllMembers.Select(id => _cluster[id]);
 
     private static bool AgreeOnLeader(List<RaftTestMember> members) =>
-        members[0].Machine.Leader is { IsNone: false } leader && members.All(m => m.Machine.Leader == leader);
+        members[0].RaftMachine.Leader is { IsNone: false } leader && members.All(m => m.RaftMachine.Leader == leader);
 
     /// <summary>
     /// Its operator stops whoever was removed, which would disturb the others for ever without pre-votes, and starts
@@ -472,7 +472,7 @@ internal sealed class RandomSchedule
     {
         var newest = _cluster.Members.Where(m => m.IsUp).MaxBy(m => m.AppliedIndex)!;
         var members = (newest.AppliedMembership ?? new Membership(newest.Options.Voters))
-            .AllMembers.Union(newest.Machine.Membership.AllMembers)
+            .AllMembers.Union(newest.RaftMachine.Membership.AllMembers)
             .ToList(); // A change under way needs both.
         var mismatched = _cluster.Members.Where(m => m.IsUp != members.Contains(m.Id)).ToList();
         foreach (var member in mismatched)
@@ -493,7 +493,7 @@ internal sealed class RandomSchedule
     private void AssertReadBarriersComplete(List<RaftTestMember> members)
     {
         var completedBefore = _barrierChecker.CompletedCount;
-        members.ForEach(member => _cluster.RequestReadBarrier(member, ++_lastTicket));
+        members.ForEach(member => _cluster.RequestReadBarrier(member, ++_lastBarrierId));
         for (var round = 0; round < 20 && _barrierChecker.CompletedCount < completedBefore + members.Count; round++)
         {
             RunFaultFreeRound();

@@ -53,7 +53,7 @@ public sealed class RandomScheduleTests
         WriteTestOutput($"{seedCount} seeds in {stopwatch.Elapsed.TotalSeconds:F1} s: {statistics}");
         if (seedCount >= DefaultSeedCount)
         {
-            Assert.Empty(statistics.GetMissingKinds(RequiredEventKinds));
+            Assert.Empty(statistics.GetMissingEventKinds(RequiredEventKinds));
         }
     }
 

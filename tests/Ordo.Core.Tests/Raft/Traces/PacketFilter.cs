@@ -12,7 +12,7 @@ internal sealed class PacketFilter
     private readonly string _from = "*";
     private readonly string _to = "*";
     private readonly string? _messageKind;
-    private readonly int _matchNumber;
+    private readonly int _selectedMatchOrdinal;
 
     public PacketFilter(IEnumerable<string> args)
     {
@@ -24,7 +24,7 @@ internal sealed class PacketFilter
             }
             else if (arg[0] == '#')
             {
-                _matchNumber = int.Parse(arg[1..], CultureInfo.InvariantCulture);
+                _selectedMatchOrdinal = int.Parse(arg[1..], CultureInfo.InvariantCulture);
             }
             else
             {
@@ -36,7 +36,7 @@ internal sealed class PacketFilter
     public List<Packet> SelectPackets(IEnumerable<Packet> packets)
     {
         var matches = packets.Where(Matches).ToList();
-        return _matchNumber == 0 ? matches : matches.Slice(_matchNumber - 1, 1);
+        return _selectedMatchOrdinal == 0 ? matches : matches.Slice(_selectedMatchOrdinal - 1, 1);
     }
 
     public bool Matches(Packet packet) =>

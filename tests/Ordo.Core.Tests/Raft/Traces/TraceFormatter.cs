@@ -75,7 +75,7 @@ internal static class TraceFormatter
             return $"{member.Id} down term {disk.Term} vote {Format(disk.VotedFor)} last {disk.LastIndex} snapshot {disk.SnapshotIndex}";
         }
 
-        var machine = member.Machine;
+        var machine = member.RaftMachine;
         var text = new StringBuilder();
         text.Append(
             CultureInfo.InvariantCulture,

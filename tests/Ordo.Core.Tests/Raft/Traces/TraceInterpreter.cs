@@ -20,14 +20,14 @@ internal sealed class TraceInterpreter
 
     private const int MaxSteps = 10_000;
 
-    private readonly TraceRecorder _trace = new();
-    private readonly List<PacketFilter> _holdFilters = [];
-    private readonly Dictionary<string, Action<string[]>> _handlers;
+    private readonly TraceRecorder _traceRecorder = new();
+    private readonly List<PacketFilter> _heldPacketFilters = [];
+    private readonly Dictionary<string, Action<string[]>> _commandHandlers;
     private RaftTestCluster? _cluster;
 
     public TraceInterpreter()
     {
-        _handlers = new(StringComparer.Ordinal)
+        _commandHandlers = new(StringComparer.Ordinal)
         {
             ["members"] = CreateCluster,
             ["disk"] = InitializeDisk,
@@ -43,12 +43,13 @@ internal sealed class TraceInterpreter
             ["deliver"] = DeliverPackets,
             ["drop"] = args => SelectPackets(args).ForEach(packet => Cluster.InFlightPackets.Remove(packet)),
             ["duplicate"] = args => Cluster.InFlightPackets.AddRange(SelectPackets(args)),
-            ["hold"] = args => _holdFilters.Add(new PacketFilter(args)),
-            ["release"] = _ => _holdFilters.Clear(),
+            ["hold"] = args => _heldPacketFilters.Add(new PacketFilter(args)),
+            ["release"] = _ => _heldPacketFilters.Clear(),
             ["settle"] = _ => RunUntilIdle(),
             ["quietly"] = RunMuted,
             ["network"] = args =>
-                SelectPackets(args).ForEach(p => _trace.Write($"{p.From}->{p.To} {TraceFormatter.Format(p.Message)}")),
+                SelectPackets(args)
+                    .ForEach(p => _traceRecorder.Write($"{p.From}->{p.To} {TraceFormatter.Format(p.Message)}")),
             ["persist"] = args => Cluster.CompleteFlush(GetMember(args, 0)),
             ["install"] = CompleteSnapshotInstall,
             ["fail-install"] = args => Cluster.FailSnapshotInstall(GetMember(args, 0)),
@@ -62,8 +63,8 @@ internal sealed class TraceInterpreter
             ["heal"] = _ => Cluster.HealLinks(),
             ["link-down"] = args => Cluster.DisconnectPeer(GetMember(args, 0), GetMember(args, 1).Id),
             ["link-up"] = args => Cluster.ConnectPeer(GetMember(args, 0), GetMember(args, 1).Id),
-            ["state"] = WriteState,
-            ["applied"] = WriteAppliedCommands,
+            ["state"] = TraceMemberStates,
+            ["applied"] = TraceAppliedCommands,
         };
     }
 
@@ -82,11 +83,11 @@ internal sealed class TraceInterpreter
         catch (Exception exception)
             when (exception is RaftInvariantException or InvalidOperationException or Xunit.Sdk.IAssertionException)
         {
-            _trace.IsMuted = false;
-            _trace.Write($"{FailurePrefix}: {exception.Message}");
+            _traceRecorder.IsMuted = false;
+            _traceRecorder.Write($"{FailurePrefix}: {exception.Message}");
         }
 
-        return _trace.DrainText();
+        return _traceRecorder.DrainText();
     }
 
     private static long ParseNumber(string arg) => long.Parse(arg.TrimStart('#'), CultureInfo.InvariantCulture);
@@ -96,7 +97,7 @@ internal sealed class TraceInterpreter
 
     private void Run(string[] args)
     {
-        if (!_handlers.TryGetValue(args[0], out var handler))
+        if (!_commandHandlers.TryGetValue(args[0], out var handler))
         {
             throw new InvalidOperationException($"No command `{args[0]}`.");
         }
@@ -126,12 +127,12 @@ internal sealed class TraceInterpreter
             .Range(1, voters.Length + (int)ParseNumber(spareCount ?? "0"))
             .Select(n => new MemberId(n));
         var commitChecker = new CommitSafetyChecker();
-        _holdFilters.Clear();
-        _trace.ResetRoles();
+        _heldPacketFilters.Clear();
+        _traceRecorder.ClearRecordedRoles();
         _cluster = new RaftTestCluster(
-            memberIds.Select(id => TraceOptions.Parse(id, voters, settings)),
+            memberIds.Select(id => RaftOptionsParser.Parse(id, voters, settings)),
             seed: 1,
-            _trace,
+            _traceRecorder,
             new ElectionSafetyChecker(),
             new LogMatchingChecker(),
             new PersistBeforeSendChecker(),
@@ -189,7 +190,7 @@ internal sealed class TraceInterpreter
     private void FireNextTimer(string[] args)
     {
         var member = GetMember(args, 0);
-        member.Now = member.Machine.NextTickAt;
+        member.Now = member.RaftMachine.NextTickAt;
         Cluster.TickMember(member);
     }
 
@@ -199,8 +200,8 @@ internal sealed class TraceInterpreter
     /// </summary>
     private void ElectLeader(string[] args)
     {
-        var wasMuted = _trace.IsMuted;
-        _trace.IsMuted = true;
+        var wasMuted = _traceRecorder.IsMuted;
+        _traceRecorder.IsMuted = true;
         foreach (var member in Cluster.Members)
         {
             member.Now += member.Options.ElectionTimeoutMin;
@@ -208,8 +209,8 @@ internal sealed class TraceInterpreter
 
         FireNextTimer(args);
         RunUntilIdle();
-        _trace.IsMuted = wasMuted;
-        WriteState(args);
+        _traceRecorder.IsMuted = wasMuted;
+        TraceMemberStates(args);
     }
 
     private void ProposeCommand(string[] args)
@@ -217,7 +218,7 @@ internal sealed class TraceInterpreter
         var origin = args.Length > 2 ? GetMember(args, 2).Id : GetMember(args, 0).Id;
         if (!Cluster.TryPropose(GetMember(args, 0), origin, args[1]))
         {
-            _trace.Write($"{args[0]} rejects {args[1]}");
+            _traceRecorder.Write($"{args[0]} rejects {args[1]}");
         }
     }
 
@@ -225,7 +226,7 @@ internal sealed class TraceInterpreter
     {
         if (!Cluster.TryTransferLeadership(GetMember(args, 0), args.Length > 1 ? GetMember(args, 1).Id : MemberId.None))
         {
-            _trace.Write($"{args[0]} rejects the transfer");
+            _traceRecorder.Write($"{args[0]} rejects the transfer");
         }
     }
 
@@ -244,7 +245,7 @@ internal sealed class TraceInterpreter
             )
         )
         {
-            _trace.Write($"{args[0]} rejects the change");
+            _traceRecorder.Write($"{args[0]} rejects the change");
         }
     }
 
@@ -261,15 +262,15 @@ internal sealed class TraceInterpreter
     {
         if (!Cluster.CompleteSnapshotInstall(GetMember(args, 0)))
         {
-            _trace.Write($"{args[0]} was already beyond the snapshot");
+            _traceRecorder.Write($"{args[0]} was already beyond the snapshot");
         }
     }
 
     private void RunMuted(string[] args)
     {
-        _trace.IsMuted = true;
+        _traceRecorder.IsMuted = true;
         Run(args);
-        _trace.IsMuted = false;
+        _traceRecorder.IsMuted = false;
     }
 
     private void CutLink(string[] args)
@@ -282,19 +283,21 @@ internal sealed class TraceInterpreter
         }
     }
 
-    private void WriteState(string[] args)
+    private void TraceMemberStates(string[] args)
     {
         foreach (var member in args.Length > 0 ? GetMembers(args[0]) : Cluster.Members)
         {
-            _trace.Write(TraceFormatter.Format(member));
+            _traceRecorder.Write(TraceFormatter.Format(member));
         }
     }
 
-    private void WriteAppliedCommands(string[] args)
+    private void TraceAppliedCommands(string[] args)
     {
         foreach (var member in args.Length > 0 ? GetMembers(args[0]) : Cluster.Members)
         {
-            _trace.Write($"{member.Id} at {member.AppliedIndex}: {string.Join(' ', member.AppliedCommands)}".TrimEnd());
+            _traceRecorder.Write(
+                $"{member.Id} at {member.AppliedIndex}: {string.Join(' ', member.AppliedCommands)}".TrimEnd()
+            );
         }
     }
 
@@ -314,7 +317,9 @@ internal sealed class TraceInterpreter
 
     private bool TryDeliverNextPacket()
     {
-        var index = Cluster.InFlightPackets.FindIndex(packet => !_holdFilters.Exists(filter => filter.Matches(packet)));
+        var index = Cluster.InFlightPackets.FindIndex(packet =>
+            !_heldPacketFilters.Exists(filter => filter.Matches(packet))
+        );
         if (index < 0)
         {
             return false;

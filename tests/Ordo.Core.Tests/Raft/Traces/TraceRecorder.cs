@@ -18,7 +18,7 @@ internal sealed class TraceRecorder : IStepObserver
     public void OnStepEnded(RaftTestCluster cluster, RaftTestMember member, RaftEffects effects)
     {
         WriteRole(member);
-        foreach (var (to, message) in effects.Messages)
+        foreach (var (to, message) in effects.MessagesToSend)
         {
             var cutSuffix = cluster.IsLinkCut(member.Id, to) ? "   (cut)" : "";
             Write($"{member.Id}->{to} {TraceFormatter.Format((RaftMessage)message)}{cutSuffix}");
@@ -49,7 +49,7 @@ internal sealed class TraceRecorder : IStepObserver
     public void OnRestarted(RaftTestMember member) => _lastRoles.Remove(member.Id);
 
     /// <summary>A new cluster: what members are is not known yet.</summary>
-    public void ResetRoles() => _lastRoles.Clear();
+    public void ClearRecordedRoles() => _lastRoles.Clear();
 
     public void Write(string line)
     {
@@ -69,7 +69,7 @@ internal sealed class TraceRecorder : IStepObserver
 
     private void WriteRole(RaftTestMember member)
     {
-        var machine = member.Machine;
+        var machine = member.RaftMachine;
         var current = (machine.Role, machine.Term, machine.Leader);
         if (!_lastRoles.TryGetValue(member.Id, out var previous))
         {
@@ -86,14 +86,14 @@ internal sealed class TraceRecorder : IStepObserver
 
     private void WriteReadBarriers(RaftTestMember member, RaftEffects effects)
     {
-        foreach (var (ticket, index) in effects.CompletedReadBarriers)
+        foreach (var (barrierId, index) in effects.CompletedReadBarriers)
         {
-            Write($"{member.Id} barrier #{ticket} completes at {index}");
+            Write($"{member.Id} barrier #{barrierId} completes at {index}");
         }
 
-        foreach (var ticket in effects.FailedReadBarriers)
+        foreach (var barrierId in effects.FailedReadBarriers)
         {
-            Write($"{member.Id} barrier #{ticket} fails");
+            Write($"{member.Id} barrier #{barrierId} fails");
         }
     }
 }

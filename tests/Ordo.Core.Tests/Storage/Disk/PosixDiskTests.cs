@@ -2,11 +2,11 @@ namespace Ordo.Storage.Tests;
 
 public sealed class PosixDiskTests
 {
-    private static readonly WalOptions MediumOptions = new()
+    private static readonly WalOptions MediumSizeWalOptions = new()
     {
         SegmentBytes = 128 * 1024,
         MaxPayloadBytes = 60_000,
-        ReserveBytes = 8192,
+        DiskFullReserveBytes = 8192,
     };
 
     [Fact]
@@ -14,7 +14,7 @@ public sealed class PosixDiskTests
     {
         using var directory = new TempDirectory();
         var disk = new PosixDisk(directory.Path);
-        using (var log = TestLog.Open(disk, MediumOptions))
+        using (var log = TestLog.Open(disk, MediumSizeWalOptions))
         {
             for (ulong number = 1; number <= 1000; number++)
             {
@@ -26,7 +26,7 @@ public sealed class PosixDiskTests
             Assert.InRange(log.SegmentCount, 1, 2);
         }
 
-        var recovered = TestLog.RecoverRecords(disk, MediumOptions);
+        var recovered = TestLog.RecoverRecords(disk, MediumSizeWalOptions);
         TestLog.AssertRecords(recovered, recovered[0].Number, 1000, payloadBytes: 1000);
         Assert.InRange(disk.ListFiles().Count, 2, 4);
     }
@@ -36,10 +36,10 @@ public sealed class PosixDiskTests
     {
         using var directory = new TempDirectory();
         var disk = new PosixDisk(directory.Path);
-        var abandoned = TestLog.Open(disk, MediumOptions);
+        var abandoned = TestLog.Open(disk, MediumSizeWalOptions);
         TestLog.Append(abandoned, TestLog.CreatePayload(1));
         abandoned.Write(TestLog.CreatePayload(2));
-        TestLog.AssertRecords(TestLog.RecoverRecords(disk, MediumOptions), 1, 2);
+        TestLog.AssertRecords(TestLog.RecoverRecords(disk, MediumSizeWalOptions), 1, 2);
         abandoned.Dispose();
     }
 
@@ -126,14 +126,14 @@ public sealed class PosixDiskTests
         using var mount = SmallFileSystem.TryMount(directory.Path, "512k");
         Prerequisite.Require(mount is not null, "permission to mount a file system");
         var disk = new PosixDisk(directory.Path);
-        using var log = TestLog.Open(disk, MediumOptions);
+        using var log = TestLog.Open(disk, MediumSizeWalOptions);
         while (log.TryEnsureCapacity(1000))
         {
             TestLog.Append(log, new byte[1000]);
         }
 
         Assert.Equal(SpareSegmentState.DiskFull, log.PreallocateSpareSegment());
-        Assert.InRange(log.DiskBytes, 3 * 128 * 1024, 4 * 128 * 1024);
+        Assert.InRange(log.DiskUsageBytes, 3 * 128 * 1024, 4 * 128 * 1024);
         var store = SnapshotStore.Open(disk, TestLog.Identity);
         Assert.Throws<DiskFullException>(() => store.Save(1, 1, writer => writer.Write(new byte[1_000_000])));
         Assert.All(disk.ListFiles(), name => Assert.StartsWith("wal-", name));

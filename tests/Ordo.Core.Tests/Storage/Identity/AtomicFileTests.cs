@@ -70,7 +70,7 @@ public sealed class AtomicFileTests
     {
         var disk = new MemoryDisk();
         var bytes = new byte[100];
-        new FilePrefix(FilePrefix.AtomicFile.Magic, 3).Write(bytes);
+        new FilePrefix(FilePrefix.AtomicFilePrefix.Magic, 3).Write(bytes);
         disk.SetFileContent("boot", bytes);
         Assert.Equal(3U, Assert.Throws<FormatTooNewException>(() => AtomicFile.TryLoad(disk, "boot")).FoundVersion);
     }

@@ -10,11 +10,11 @@ internal static class TestLog
         new MemberId(2)
     );
 
-    public static readonly WalOptions SmallOptions = new()
+    public static readonly WalOptions SmallWalOptions = new()
     {
         SegmentBytes = 4096,
         MaxPayloadBytes = 2048,
-        ReserveBytes = 256,
+        DiskFullReserveBytes = 256,
     };
 
     public static WriteAheadLog Open(IDisk disk, WalOptions? options = null, StorageIdentity? identity = null) =>
@@ -28,8 +28,11 @@ internal static class TestLog
     )
     {
         var records = recovered = [];
-        return WriteAheadLog.Open(disk, identity ?? Identity, options ?? SmallOptions, (number, generation, payload) =>
-            records.Add(new RecoveredRecord(number, generation, payload.ToArray()))
+        return WriteAheadLog.Open(
+            disk,
+            identity ?? Identity,
+            options ?? SmallWalOptions,
+            (number, generation, payload) => records.Add(new RecoveredRecord(number, generation, payload.ToArray()))
         );
     }
 
@@ -73,7 +76,7 @@ internal static class TestLog
         return disk;
     }
 
-    public static List<ScannedRecord> ListRecords(IDisk disk) => [.. LogDump.Read(disk).OfType<ScannedRecord>()];
+    public static List<ScannedRecord> ListRecords(IDisk disk) => [.. LogInspector.Read(disk).OfType<ScannedRecord>()];
 
     public static void AssertRecords(
         IEnumerable<RecoveredRecord> recovered,

@@ -2,12 +2,12 @@ namespace Ordo.Storage.Tests;
 
 public sealed class TornTailTests
 {
-    private const string FirstSegment = "wal-0000000000000001.log";
+    private const string FirstSegmentFileName = "wal-0000000000000001.log";
 
     [Fact]
     public void Last_record_truncated_at_any_byte_is_dropped()
     {
-        var original = TestLog.CreateDiskWithRecords(records: 3).ReadAllBytes(FirstSegment);
+        var original = TestLog.CreateDiskWithRecords(records: 3).ReadAllBytes(FirstSegmentFileName);
         var last = TestLog.ListRecords(TestLog.CreateDiskWithRecords(records: 3))[^1];
         for (var keptBytes = (int)last.Offset; keptBytes < last.Offset + 32 + 40; keptBytes++)
         {
@@ -20,7 +20,7 @@ public sealed class TornTailTests
     [Fact]
     public void Last_record_with_any_corrupt_byte_is_dropped()
     {
-        var original = TestLog.CreateDiskWithRecords(records: 3).ReadAllBytes(FirstSegment);
+        var original = TestLog.CreateDiskWithRecords(records: 3).ReadAllBytes(FirstSegmentFileName);
         var last = TestLog.ListRecords(TestLog.CreateDiskWithRecords(records: 3))[^1];
         for (var offset = (int)last.Offset; offset < last.Offset + 32 + 40; offset++)
         {
@@ -34,7 +34,7 @@ public sealed class TornTailTests
     public void Last_record_with_any_missing_sector_is_dropped()
     {
         var disk = TestLog.CreateDiskWithRecords(records: 3, payloadBytes: 1200);
-        var original = disk.ReadAllBytes(FirstSegment);
+        var original = disk.ReadAllBytes(FirstSegmentFileName);
         var last = TestLog.ListRecords(disk)[^1];
         var firstSector = (int)last.Offset / 512;
         var sectors = ((int)last.Offset + 32 + 1200 + 511) / 512 - firstSector;
@@ -58,14 +58,14 @@ public sealed class TornTailTests
     [Fact]
     public void Torn_record_that_embeds_a_later_record_is_still_a_torn_tail()
     {
-        var laterRecord = TestLog.CreateDiskWithRecords(records: 3).ReadAllBytes(FirstSegment)[208..280];
+        var laterRecord = TestLog.CreateDiskWithRecords(records: 3).ReadAllBytes(FirstSegmentFileName)[208..280];
         var disk = TestLog.CreateDiskWithRecords(records: 1);
         using (var log = TestLog.Open(disk))
         {
             TestLog.Append(log, laterRecord);
         }
 
-        disk.FlipBits(FirstSegment, 64 + 72, 1);
+        disk.FlipBits(FirstSegmentFileName, 64 + 72, 1);
         TestLog.AssertRecords(TestLog.RecoverRecords(disk), 1, 1);
     }
 
@@ -74,10 +74,10 @@ public sealed class TornTailTests
     {
         var disk = TestLog.CreateDiskWithRecords(records: 3);
         var last = TestLog.ListRecords(disk)[^1];
-        disk.FlipBits(FirstSegment, last.Offset + 40, 0xFF);
-        disk.FlipBits(FirstSegment, 4000, 0xFF);
+        disk.FlipBits(FirstSegmentFileName, last.Offset + 40, 0xFF);
+        disk.FlipBits(FirstSegmentFileName, 4000, 0xFF);
         TestLog.RecoverRecords(disk);
-        Assert.All(disk.ReadAllBytes(FirstSegment)[(int)last.Offset..], value => Assert.Equal(0, value));
+        Assert.All(disk.ReadAllBytes(FirstSegmentFileName)[(int)last.Offset..], value => Assert.Equal(0, value));
     }
 
     [Fact]
@@ -86,17 +86,17 @@ public sealed class TornTailTests
         SeededTestRunner.Run(50, 50, random =>
         {
             var disk = TestLog.CreateDiskWithRecords(records: 3);
-            disk.FlipBits(FirstSegment, TestLog.ListRecords(disk)[^1].Offset + 40, 0xFF);
+            disk.FlipBits(FirstSegmentFileName, TestLog.ListRecords(disk)[^1].Offset + 40, 0xFF);
             TestLog.Open(disk);
             disk.SimulatePowerLoss(random);
-            Assert.Equal(0, Assert.IsType<LogEndItem>(LogDump.Read(disk).Last()).TornBytes);
+            Assert.Equal(0, Assert.IsType<LogEndItem>(LogInspector.Read(disk).Last()).TornTailBytes);
         });
     }
 
     private static void AssertTruncatedToTwoRecords(byte[] torn, int payloadBytes = 40)
     {
         var disk = new MemoryDisk();
-        disk.SetFileContent(FirstSegment, torn);
+        disk.SetFileContent(FirstSegmentFileName, torn);
         using (var log = TestLog.Open(disk, out var recovered))
         {
             TestLog.AssertRecords(recovered, 1, 2, payloadBytes);

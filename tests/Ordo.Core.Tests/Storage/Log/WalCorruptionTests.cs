@@ -2,8 +2,8 @@ namespace Ordo.Storage.Tests;
 
 public sealed class WalCorruptionTests
 {
-    private const string FirstSegment = "wal-0000000000000001.log";
-    private const string SecondSegment = "wal-0000000000000002.log";
+    private const string FirstSegmentFileName = "wal-0000000000000001.log";
+    private const string SecondSegmentFileName = "wal-0000000000000002.log";
 
     [Fact]
     public void Flipped_bit_before_the_last_record_is_reported_with_file_and_offset()
@@ -15,10 +15,13 @@ public sealed class WalCorruptionTests
             var corruptRecord = records.LastOrDefault(record => record.Offset <= offset);
             for (var bit = 0; bit < 8; bit++)
             {
-                disk.FlipBits(FirstSegment, offset, (byte)(1 << bit));
+                disk.FlipBits(FirstSegmentFileName, offset, (byte)(1 << bit));
                 var exception = Assert.Throws<CorruptLogException>(() => TestLog.Open(disk));
-                Assert.Equal((FirstSegment, corruptRecord?.Offset ?? 0), (exception.FileName, exception.Offset));
-                disk.FlipBits(FirstSegment, offset, (byte)(1 << bit));
+                Assert.Equal(
+                    (FirstSegmentFileName, corruptRecord?.Offset ?? 0),
+                    (exception.FileName, exception.Offset)
+                );
+                disk.FlipBits(FirstSegmentFileName, offset, (byte)(1 << bit));
             }
         }
 
@@ -29,14 +32,14 @@ public sealed class WalCorruptionTests
     public void Detects_a_flipped_bit_in_any_record_of_an_earlier_segment()
     {
         var disk = TestLog.CreateDiskWithRecords(records: 100);
-        foreach (var record in TestLog.ListRecords(disk).Where(record => record.FileName == FirstSegment))
+        foreach (var record in TestLog.ListRecords(disk).Where(record => record.FileName == FirstSegmentFileName))
         {
             for (var offset = record.Offset; offset < record.Offset + 32 + 40; offset++)
             {
-                disk.FlipBits(FirstSegment, offset, 1);
+                disk.FlipBits(FirstSegmentFileName, offset, 1);
                 var exception = Assert.Throws<CorruptLogException>(() => TestLog.Open(disk));
-                Assert.Equal((FirstSegment, record.Offset), (exception.FileName, exception.Offset));
-                disk.FlipBits(FirstSegment, offset, 1);
+                Assert.Equal((FirstSegmentFileName, record.Offset), (exception.FileName, exception.Offset));
+                disk.FlipBits(FirstSegmentFileName, offset, 1);
             }
         }
     }
@@ -46,8 +49,8 @@ public sealed class WalCorruptionTests
     {
         var disk = TestLog.CreateDiskWithRecords(records: 5);
         var records = TestLog.ListRecords(disk);
-        disk.FlipBits(FirstSegment, records[3].Offset + 8, 1);
-        disk.FlipBits(FirstSegment, records[4].Offset + 60, 1);
+        disk.FlipBits(FirstSegmentFileName, records[3].Offset + 8, 1);
+        disk.FlipBits(FirstSegmentFileName, records[4].Offset + 60, 1);
         Assert.Equal(records[3].Offset, Assert.Throws<CorruptLogException>(() => TestLog.Open(disk)).Offset);
     }
 
@@ -72,16 +75,16 @@ public sealed class WalCorruptionTests
         var last = TestLog.ListRecords(disk)[4];
         for (var offset = last.Offset; offset < last.Offset + 32 + 40; offset++)
         {
-            disk.FlipBits(FirstSegment, offset, 1);
+            disk.FlipBits(FirstSegmentFileName, offset, 1);
             Assert.Equal(last.Offset, Assert.Throws<CorruptLogException>(() => TestLog.Open(disk)).Offset);
-            disk.FlipBits(FirstSegment, offset, 1);
+            disk.FlipBits(FirstSegmentFileName, offset, 1);
         }
     }
 
     [Fact]
     public void Tail_marker_never_starts_a_new_segment()
     {
-        using var log = TestLog.Open(new MemoryDisk(), TestLog.SmallOptions with { MaxPayloadBytes = 4000 });
+        using var log = TestLog.Open(new MemoryDisk(), TestLog.SmallWalOptions with { MaxPayloadBytes = 4000 });
         log.AppendTailMarker();
         Assert.Equal(0UL, log.LastRecordNumber);
         TestLog.Append(log, new byte[4000]);
@@ -93,7 +96,7 @@ public sealed class WalCorruptionTests
     public void Corruption_message_states_the_cause_and_the_remedy()
     {
         var disk = TestLog.CreateDiskWithRecords(records: 5);
-        disk.FlipBits(FirstSegment, TestLog.ListRecords(disk)[1].Offset + 50, 1);
+        disk.FlipBits(FirstSegmentFileName, TestLog.ListRecords(disk)[1].Offset + 50, 1);
         var exception = Assert.Throws<CorruptLogException>(() => TestLog.Open(disk));
         Assert.Equal(
             "'wal-0000000000000001.log' is damaged at offset 136: record 2 is not whole, yet record 3 follows at offset 208. "
@@ -106,7 +109,7 @@ public sealed class WalCorruptionTests
     public void Opening_a_corrupt_log_does_not_modify_it()
     {
         var disk = TestLog.CreateDiskWithRecords(records: 100);
-        disk.FlipBits(FirstSegment, 100, 1);
+        disk.FlipBits(FirstSegmentFileName, 100, 1);
         var operationsBefore = disk.OperationCount;
         Assert.Throws<CorruptLogException>(() => TestLog.Open(disk));
         Assert.Equal(operationsBefore, disk.OperationCount);
@@ -116,30 +119,30 @@ public sealed class WalCorruptionTests
     public void Detects_a_missing_middle_segment()
     {
         var disk = TestLog.CreateDiskWithRecords(records: 200);
-        disk.DeleteFile(SecondSegment);
+        disk.DeleteFile(SecondSegmentFileName);
         var exception = Assert.Throws<CorruptLogException>(() => TestLog.Open(disk));
         Assert.Equal("wal-0000000000000003.log", exception.FileName);
-        Assert.Contains(SecondSegment, exception.Message, StringComparison.Ordinal);
+        Assert.Contains(SecondSegmentFileName, exception.Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Detects_a_renamed_segment()
     {
         var disk = TestLog.CreateDiskWithRecords(records: 100);
-        disk.RenameFile(SecondSegment, "wal-0000000000000003.log");
-        disk.RenameFile(FirstSegment, SecondSegment);
-        Assert.Equal(SecondSegment, Assert.Throws<CorruptLogException>(() => TestLog.Open(disk)).FileName);
+        disk.RenameFile(SecondSegmentFileName, "wal-0000000000000003.log");
+        disk.RenameFile(FirstSegmentFileName, SecondSegmentFileName);
+        Assert.Equal(SecondSegmentFileName, Assert.Throws<CorruptLogException>(() => TestLog.Open(disk)).FileName);
     }
 
     [Fact]
     public void Detects_a_segment_truncated_at_any_byte()
     {
-        var original = TestLog.CreateDiskWithRecords(records: 5).ReadAllBytes(FirstSegment);
+        var original = TestLog.CreateDiskWithRecords(records: 5).ReadAllBytes(FirstSegmentFileName);
         for (var length = 0; length < original.Length; length++)
         {
             var disk = new MemoryDisk();
-            disk.SetFileContent(FirstSegment, original.AsSpan(0, length));
-            Assert.Equal(FirstSegment, Assert.Throws<CorruptLogException>(() => TestLog.Open(disk)).FileName);
+            disk.SetFileContent(FirstSegmentFileName, original.AsSpan(0, length));
+            Assert.Equal(FirstSegmentFileName, Assert.Throws<CorruptLogException>(() => TestLog.Open(disk)).FileName);
         }
     }
 
@@ -147,9 +150,9 @@ public sealed class WalCorruptionTests
     public void Detects_a_segment_replaced_by_a_stale_copy()
     {
         // A whole segment put back from an older copy of the directory.
-        var staleSegment = TestLog.CreateDiskWithRecords(records: 20).ReadAllBytes(FirstSegment);
+        var staleSegment = TestLog.CreateDiskWithRecords(records: 20).ReadAllBytes(FirstSegmentFileName);
         var disk = TestLog.CreateDiskWithRecords(records: 100);
-        disk.SetFileContent(FirstSegment, staleSegment);
+        disk.SetFileContent(FirstSegmentFileName, staleSegment);
         var exception = Assert.Throws<CorruptLogException>(() => TestLog.Open(disk));
         Assert.Contains("record 21 is missing", exception.Message, StringComparison.Ordinal);
     }

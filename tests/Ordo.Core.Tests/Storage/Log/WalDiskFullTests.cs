@@ -65,11 +65,11 @@ public sealed class WalDiskFullTests
         var disk = new MemoryDisk();
         using var log = TestLog.Open(disk, new WalOptions());
         Assert.Equal(SpareSegmentState.Preallocating, log.PreallocateSpareSegment());
-        Assert.Equal(17 * 1024 * 1024, log.DiskBytes);
+        Assert.Equal(17 * 1024 * 1024, log.DiskUsageBytes);
         disk.CapacityBytes = (17 * 1024 * 1024) + 5;
         Assert.Equal(SpareSegmentState.DiskFull, log.PreallocateSpareSegment());
         Assert.Equal(["wal-0000000000000001.log"], disk.ListFiles());
-        Assert.Equal(16 * 1024 * 1024, log.DiskBytes);
+        Assert.Equal(16 * 1024 * 1024, log.DiskUsageBytes);
     }
 
     [Fact]

@@ -6,7 +6,7 @@ namespace Ordo.Storage.Tests;
 /// <summary>Whatever stands in the files: a start gives records that were once written, or one typed error.</summary>
 public sealed class WalFuzzTests
 {
-    private static readonly byte[][] Segments = CreateSegments();
+    private static readonly byte[][] ValidSegmentContents = CreateValidSegmentContents();
 
     [Fact]
     public void Random_file_contents_cause_only_typed_errors() =>
@@ -27,7 +27,7 @@ public sealed class WalFuzzTests
                 Assert.IsAssignableFrom<CorruptFileException>(
                     CaptureException(() => AtomicFile.TryLoad(disk, "member"))
                 );
-                Assert.IsType<LogErrorItem>(LogDump.Read(disk).Last());
+                Assert.IsType<LogErrorItem>(LogInspector.Read(disk).Last());
             })
             .CheckWithTestSeed();
 
@@ -50,7 +50,7 @@ public sealed class WalFuzzTests
             {
                 Assert.IsAssignableFrom<StorageException>(failure);
                 Assert.DoesNotContain('\n', failure.Message);
-                Assert.IsType<LogErrorItem>(LogDump.Read(disk).Last());
+                Assert.IsType<LogErrorItem>(LogInspector.Read(disk).Last());
             }
             else
             {
@@ -58,7 +58,7 @@ public sealed class WalFuzzTests
             }
         });
 
-    private static byte[][] CreateSegments()
+    private static byte[][] CreateValidSegmentContents()
     {
         var disk = TestLog.CreateDiskWithRecords(records: 150);
         return
@@ -69,7 +69,7 @@ public sealed class WalFuzzTests
 
     private static MemoryDisk CreateCorruptDisk(SeededRandom random)
     {
-        var files = Segments.Select(bytes => bytes.ToArray()).ToList();
+        var files = ValidSegmentContents.Select(bytes => bytes.ToArray()).ToList();
         for (var mutations = 1 + random.Next(3); mutations > 0; mutations--)
         {
             var index = random.Next(files.Count);

@@ -3,7 +3,7 @@ namespace Ordo.Storage.Tests;
 /// <summary>A running log reads again what it has written, and gives up a segment that has lost something.</summary>
 public sealed class WalScrubTests
 {
-    private const string FirstSegment = "wal-0000000000000001.log";
+    private const string FirstSegmentFileName = "wal-0000000000000001.log";
 
     [Theory]
     [InlineData(32)]
@@ -43,14 +43,14 @@ public sealed class WalScrubTests
         var records = TestLog.ListRecords(disk);
         for (var offset = 0; offset < records[^1].Offset + 72; offset++)
         {
-            disk.FlipBits(FirstSegment, offset, 0x20);
+            disk.FlipBits(FirstSegmentFileName, offset, 0x20);
             var exception = Assert.Throws<CorruptLogException>(() => ScrubAll(log));
             Assert.Equal(
-                (FirstSegment, records.LastOrDefault(record => record.Offset <= offset)?.Offset ?? 0),
+                (FirstSegmentFileName, records.LastOrDefault(record => record.Offset <= offset)?.Offset ?? 0),
                 (exception.FileName, exception.Offset)
             );
             Assert.EndsWith(".", exception.Summary, StringComparison.Ordinal);
-            disk.FlipBits(FirstSegment, offset, 0x20);
+            disk.FlipBits(FirstSegmentFileName, offset, 0x20);
         }
 
         ScrubAll(log);
@@ -72,7 +72,7 @@ public sealed class WalScrubTests
                 while (scrub.MoveNext()) { }
             })
         );
-        Assert.DoesNotContain(FirstSegment, disk.ListFiles()); // By which its reader knows that nothing is wrong.
+        Assert.DoesNotContain(FirstSegmentFileName, disk.ListFiles()); // By which its reader knows that nothing is wrong.
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public sealed class WalScrubTests
         var disk = new MemoryDisk();
         using var log = TestLog.Open(disk);
         TestLog.Append(log, TestLog.CreatePayload(1));
-        log.MarkSegmentCorrupt(FirstSegment);
+        log.MarkSegmentCorrupt(FirstSegmentFileName);
         Assert.True(log.IsActiveSegmentCorrupt);
         Assert.Equal(1UL, TestLog.Append(log, TestLog.CreatePayload(2)).SegmentGeneration); // No other one is ready.
         while (log.PreallocateSpareSegment() != SpareSegmentState.Ready) { }

@@ -24,7 +24,7 @@ public sealed class WriteAheadLogTests
     public void Records_of_every_allowed_size_round_trip()
     {
         var disk = new MemoryDisk();
-        var options = TestLog.SmallOptions with { MaxPayloadBytes = 4096 - 64 - 32 };
+        var options = TestLog.SmallWalOptions with { MaxPayloadBytes = 4096 - 64 - 32 };
         using (var log = TestLog.Open(disk, options))
         {
             for (var length = 1; length <= options.MaxPayloadBytes; length++)
@@ -63,7 +63,9 @@ public sealed class WriteAheadLogTests
     public void Rejects_an_oversized_payload_without_side_effects()
     {
         using var log = TestLog.Open(new MemoryDisk());
-        Assert.Throws<ArgumentOutOfRangeException>(() => log.Write(new byte[TestLog.SmallOptions.MaxPayloadBytes + 1]));
+        Assert.Throws<ArgumentOutOfRangeException>(() =>
+            log.Write(new byte[TestLog.SmallWalOptions.MaxPayloadBytes + 1])
+        );
         Assert.Equal(1UL, TestLog.Append(log, "a"u8).RecordNumber);
     }
 
@@ -113,7 +115,7 @@ public sealed class WriteAheadLogTests
         {
             SegmentBytes = 16384,
             MaxPayloadBytes = 10_000,
-            ReserveBytes = 256,
+            DiskFullReserveBytes = 256,
         };
         using (var log = TestLog.Open(disk, largerOptions))
         {
@@ -131,10 +133,10 @@ public sealed class WriteAheadLogTests
         foreach (
             var (options, name) in new[]
             {
-                (TestLog.SmallOptions with { SegmentBytes = 100 }, "SegmentBytes"),
-                (TestLog.SmallOptions with { SegmentBytes = 4097 }, "SegmentBytes"),
-                (TestLog.SmallOptions with { MaxPayloadBytes = 4096 }, "MaxPayloadBytes"),
-                (TestLog.SmallOptions with { ReserveBytes = 4000 }, "ReserveBytes"),
+                (TestLog.SmallWalOptions with { SegmentBytes = 100 }, "SegmentBytes"),
+                (TestLog.SmallWalOptions with { SegmentBytes = 4097 }, "SegmentBytes"),
+                (TestLog.SmallWalOptions with { MaxPayloadBytes = 4096 }, "MaxPayloadBytes"),
+                (TestLog.SmallWalOptions with { DiskFullReserveBytes = 4000 }, "ReserveBytes"),
             }
         )
         {
@@ -171,8 +173,8 @@ public sealed class WriteAheadLogTests
             {
                 log.ReleaseSegmentsBefore(position.SegmentGeneration);
                 Assert.Equal(1, log.SegmentCount);
-                Assert.InRange(log.DiskBytes, 4096, 3 * 4096);
-                Assert.Equal(log.DiskBytes, disk.ListFiles().Sum(name => disk.ReadAllBytes(name).Length));
+                Assert.InRange(log.DiskUsageBytes, 4096, 3 * 4096);
+                Assert.Equal(log.DiskUsageBytes, disk.ListFiles().Sum(name => disk.ReadAllBytes(name).Length));
             }
         }
 
@@ -235,7 +237,7 @@ public sealed class WriteAheadLogTests
         var otherMember = TestLog.Identity with { Member = new MemberId(3) };
         var otherCluster = TestLog.Identity with { ClusterId = Guid.Parse("99999999-0000-0000-0000-000000000000") };
         var exception = Assert.Throws<IdentityMismatchException>(() => TestLog.Open(disk, identity: otherMember));
-        Assert.Equal((TestLog.Identity, otherMember), (exception.Actual, exception.Expected));
+        Assert.Equal((TestLog.Identity, otherMember), (exception.ActualIdentity, exception.ExpectedIdentity));
         Assert.Equal(
             "'wal-0000000000000001.log' belongs to member 2 of cluster 0f1e2d3c-4b5a-6978-8796-a5b4c3d2e1f0, "
                 + "not to member 3 of cluster 0f1e2d3c-4b5a-6978-8796-a5b4c3d2e1f0: start with the directory of this member.",
@@ -250,7 +252,7 @@ public sealed class WriteAheadLogTests
         var disk = TestLog.CreateDiskWithRecords(records: 100);
         var name = disk.ListFiles()[1];
         var bytes = disk.ReadAllBytes(name);
-        new FilePrefix(FilePrefix.Segment.Magic, 7).Write(bytes);
+        new FilePrefix(FilePrefix.SegmentFilePrefix.Magic, 7).Write(bytes);
         disk.SetFileContent(name, bytes);
         var operationsBefore = disk.OperationCount;
         var exception = Assert.Throws<FormatTooNewException>(() => TestLog.Open(disk));

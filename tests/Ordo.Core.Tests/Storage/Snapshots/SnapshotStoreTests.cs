@@ -200,7 +200,7 @@ public sealed class SnapshotStoreTests
         var other = TestLog.Identity with { Member = new MemberId(1) };
         Assert.Throws<IdentityMismatchException>(() => SnapshotStore.Open(disk, other));
         var bytes = disk.ReadAllBytes(disk.ListFiles()[0]);
-        new FilePrefix(FilePrefix.Snapshot.Magic, 3).Write(bytes);
+        new FilePrefix(FilePrefix.SnapshotFilePrefix.Magic, 3).Write(bytes);
         disk.SetFileContent(disk.ListFiles()[0], bytes);
         Assert.Throws<FormatTooNewException>(() => SnapshotStore.Open(disk, TestLog.Identity));
     }
@@ -221,7 +221,7 @@ public sealed class SnapshotStoreTests
     private static byte[] ReadAll(SnapshotStore store)
     {
         using var reader = store.TryOpenLatest()!;
-        var state = new byte[reader.Info.Length];
+        var state = new byte[reader.Info.StateBytes];
         Assert.Equal(state.Length, reader.Read(0, state));
         return state;
     }

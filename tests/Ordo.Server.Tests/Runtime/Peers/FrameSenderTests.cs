@@ -15,7 +15,7 @@ public sealed class FrameSenderTests : IDisposable
 {
     private readonly Socket _senderSocket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
     private readonly Socket _receiverSocket;
-    private readonly CancellationTokenSource _connectionClosed = new();
+    private readonly CancellationTokenSource _connectionClosedSource = new();
     private readonly MemberMetrics _metrics = new();
 
     public FrameSenderTests()
@@ -33,14 +33,14 @@ public sealed class FrameSenderTests : IDisposable
     {
         _senderSocket.Dispose();
         _receiverSocket.Dispose();
-        _connectionClosed.Dispose();
+        _connectionClosedSource.Dispose();
     }
 
     [Fact]
     public async Task Messages_arrive_once_and_in_order_under_backpressure()
     {
         const int messageCount = 400;
-        var sender = new FrameSender(new NetworkStream(_senderSocket), _metrics, _connectionClosed);
+        var sender = new FrameSender(new NetworkStream(_senderSocket), _metrics, _connectionClosedSource);
         for (var i = 0; i < messageCount; i++)
         {
             sender.Enqueue(CreateMessage(i)); // 400 messages of 20 kB: far more than sockets hold, while nobody reads.
@@ -53,13 +53,13 @@ public sealed class FrameSenderTests : IDisposable
         );
         await sender.CloseAsync();
         Assert.Null(sender.SendError);
-        Assert.False(_connectionClosed.IsCancellationRequested);
+        Assert.False(_connectionClosedSource.IsCancellationRequested);
     }
 
     [Fact]
     public async Task Send_failure_closes_the_connection_and_drops_later_messages()
     {
-        var sender = new FrameSender(new NetworkStream(_senderSocket), _metrics, _connectionClosed);
+        var sender = new FrameSender(new NetworkStream(_senderSocket), _metrics, _connectionClosedSource);
         for (var i = 0; i < 400; i++)
         {
             sender.Enqueue(CreateMessage(i));
@@ -71,7 +71,7 @@ public sealed class FrameSenderTests : IDisposable
         await sender.CloseAsync().WaitAsync(TestContext.Current.CancellationToken);
 
         Assert.NotNull(sender.SendError);
-        Assert.True(_connectionClosed.IsCancellationRequested);
+        Assert.True(_connectionClosedSource.IsCancellationRequested);
         sender.Enqueue(CreateMessage(1));
         sender.Flush();
         Assert.True(sender.CloseAsync().IsCompletedSuccessfully);
@@ -80,14 +80,14 @@ public sealed class FrameSenderTests : IDisposable
     [Fact]
     public async Task Closing_the_connection_cancels_a_blocked_send()
     {
-        var sender = new FrameSender(new NetworkStream(_senderSocket), _metrics, _connectionClosed);
+        var sender = new FrameSender(new NetworkStream(_senderSocket), _metrics, _connectionClosedSource);
         for (var i = 0; i < 400; i++)
         {
             sender.Enqueue(CreateMessage(i));
         }
 
         sender.Flush();
-        await _connectionClosed.CancelAsync();
+        await _connectionClosedSource.CancelAsync();
         await sender.CloseAsync().WaitAsync(TestContext.Current.CancellationToken);
 
         Assert.IsAssignableFrom<OperationCanceledException>(sender.SendError);

@@ -24,7 +24,7 @@ public sealed class HandshakeCodecTests
     {
         var handshake = SampleHandshake with
         {
-            Origin = new ClusterOrigin(1_800_000_000_000, IsBootstrapped: true, Guid.NewGuid()),
+            ClusterOrigin = new ClusterOrigin(1_800_000_000_000, WasCreatedByBootstrap: true, Guid.NewGuid()),
             MayBootstrap = true,
             DiscoveredClusterId = Guid.NewGuid(),
             IsDiscoveringCluster = true,

@@ -18,13 +18,13 @@ public sealed class PeerConnectionHandlerTests : IDisposable
     private static readonly MemberId Self = new(1);
     private static readonly MemberId Peer = new(2);
 
-    private readonly RecordingLogger _logs = new();
+    private readonly RecordingLogger _logger = new();
     private readonly FakeTimeProvider _time = new();
     private readonly FakePeerHost _host = new();
     private readonly PeerConnectionHandler _handler;
 
     public PeerConnectionHandlerTests() =>
-        _handler = new PeerConnectionHandler(_host, new Logger<PeerConnectionHandler>(_logs), _time);
+        _handler = new PeerConnectionHandler(_host, new Logger<PeerConnectionHandler>(_logger), _time);
 
     [Fact]
     public async Task Closed_connection_is_reported_as_link_down()
@@ -90,7 +90,7 @@ public sealed class PeerConnectionHandlerTests : IDisposable
             await SendAndDisconnectAsync([9, 0, 0]);
         }
 
-        Assert.Empty(_logs.GetMessages(LogLevel.Information));
+        Assert.Empty(_logger.GetMessages(LogLevel.Information));
         for (var attempt = 0; attempt < 400; attempt++)
         {
             await SendAndDisconnectAsync("GET / HTTP/1.1\r\n\r\n"u8.ToArray());
@@ -98,19 +98,19 @@ public sealed class PeerConnectionHandlerTests : IDisposable
 
         Assert.Contains(
             "no greeting of an Ordo member",
-            Assert.Single(_logs.GetMessages(LogLevel.Information)),
+            Assert.Single(_logger.GetMessages(LogLevel.Information)),
             StringComparison.Ordinal
         );
         _time.Advance(TimeSpan.FromSeconds(61));
         await SendAndDisconnectAsync("GET / HTTP/1.1\r\n\r\n"u8.ToArray());
-        Assert.Equal(2, _logs.GetMessages(LogLevel.Warning).Count);
+        Assert.Equal(2, _logger.GetMessages(LogLevel.Warning).Count);
         Assert.Empty(_host.DisconnectedPeers);
     }
 
-    public void Dispose() => _logs.Dispose();
+    public void Dispose() => _logger.Dispose();
 
     private static MemberStatus SampleStatus =>
-        new(ConsensusRole.Follower, default, ClusterTime: default, default, default);
+        new(ConsensusRole.Follower, default, ClusterTimeReport: default, default, default);
 
     private async Task SendAndDisconnectAsync(byte[] bytes)
     {

@@ -1,0 +1,34 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+using Ordo.CommandLine;
+
+namespace Ordo.Chord.Classic;
+
+/// <summary>A node in a table of the teaching ring, written <c>(24, 127.0.0.1:5001)</c>.</summary>
+internal sealed record LegacyNodeEntry(int Id, string Address)
+{
+    private const string Separator = ", ";
+
+    /// <summary>Reads an entry that somebody else wrote.</summary>
+    /// <returns>False when the text is anything else.</returns>
+    public static bool TryParse(string text, [NotNullWhen(true)] out LegacyNodeEntry? entry)
+    {
+        entry = null;
+        var comma = text.IndexOf(Separator, StringComparison.Ordinal);
+        if (
+            comma < 0
+            || text[0] != '('
+            || text[^1] != ')'
+            || !int.TryParse(text.AsSpan(1, comma - 1), NumberStyles.None, CultureInfo.InvariantCulture, out var id)
+            || !HostAndPort.TryParse(text[(comma + Separator.Length)..^1], out var address)
+        )
+        {
+            return false;
+        }
+
+        entry = new LegacyNodeEntry(id, address.ToString());
+        return true;
+    }
+
+    public override string ToString() => $"({Id}{Separator}{Address})";
+}

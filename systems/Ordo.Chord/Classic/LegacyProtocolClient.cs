@@ -1,0 +1,68 @@
+using Grpc.Core;
+using Ordo.Chord.Transport;
+using Ordo.CommandLine;
+
+namespace Ordo.Chord.Classic;
+
+/// <summary>A registry or a node of the teaching ring at some address, whoever wrote it.</summary>
+internal sealed class LegacyProtocolClient : IDisposable
+{
+    private readonly PeerChannel _channel;
+    private readonly ChordServices.ChordServicesClient _client;
+
+    /// <summary>Prepares the way; nothing is sent before the first call.</summary>
+    /// <param name="timeout">How long each call may take, the connection included.</param>
+    public LegacyProtocolClient(HostAndPort address, TimeSpan timeout)
+    {
+        Address = address;
+        _channel = new PeerChannel(address, timeout);
+        _client = new ChordServices.ChordServicesClient(_channel.Invoker);
+    }
+
+    public HostAndPort Address { get; }
+
+    /// <summary>Asks a registry for an id.</summary>
+    /// <exception cref="RpcException">The call did not end well; so it is with all methods here.</exception>
+    public Task<register_output> RegisterAsync(HostAndPort self, CancellationToken cancellation = default) =>
+        _client
+            .registerAsync(
+                new register_input { Ipaddr = self.Host, Port = $"{self.Port}" },
+                cancellationToken: cancellation
+            )
+            .ResponseAsync;
+
+    public Task<deregister_output> DeregisterAsync(int id, CancellationToken cancellation = default) =>
+        _client.deregisterAsync(new deregister_input { Id = id }, cancellationToken: cancellation).ResponseAsync;
+
+    /// <summary>Asks a registry for a node's predecessor and fingers.</summary>
+    public Task<pft_output> PopulateFingerTableAsync(int id, CancellationToken cancellation = default) =>
+        _client.populate_finger_tableAsync(new pft_input { Id = id }, cancellationToken: cancellation).ResponseAsync;
+
+    public Task<gci_output> GetChordInfoAsync(CancellationToken cancellation = default) =>
+        _client.get_chord_infoAsync(new gci_input(), cancellationToken: cancellation).ResponseAsync;
+
+    public Task<save_output> SaveAsync(string key, string text, CancellationToken cancellation = default) =>
+        _client.saveAsync(new save_input { Key = key, Text = text }, cancellationToken: cancellation).ResponseAsync;
+
+    public Task<remove_output> RemoveAsync(string key, CancellationToken cancellation = default) =>
+        _client.removeAsync(new remove_input { Key = key }, cancellationToken: cancellation).ResponseAsync;
+
+    public Task<find_output> FindAsync(string key, CancellationToken cancellation = default) =>
+        _client.findAsync(new find_input { Key = key }, cancellationToken: cancellation).ResponseAsync;
+
+    /// <summary>Takes over all that a node keeps at these places.</summary>
+    public Task<deligate_output> RequestKeyHandoverAsync(
+        deligate_input ids,
+        CancellationToken cancellation = default
+    ) => _client.deligate_idsAsync(ids, cancellationToken: cancellation).ResponseAsync;
+
+    /// <summary>Asks a node who it is, and for its fingers.</summary>
+    public Task<gft_output> GetFingerTableAsync(CancellationToken cancellation = default) =>
+        _client.get_finger_tableAsync(new gft_input(), cancellationToken: cancellation).ResponseAsync;
+
+    /// <summary>Asks whether this is the registry or a node.</summary>
+    public async Task<string> GetConnectionTypeAsync(CancellationToken cancellation = default) =>
+        (await _client.connection_typeAsync(new connection_type_input(), cancellationToken: cancellation)).Type;
+
+    public void Dispose() => _channel.Dispose();
+}

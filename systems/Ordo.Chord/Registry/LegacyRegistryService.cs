@@ -1,0 +1,90 @@
+using Grpc.Core;
+using Ordo.Chord.Classic;
+using Ordo.Chord.Core.Registry;
+using Ordo.CommandLine;
+
+namespace Ordo.Chord.Registry;
+
+/// <summary>
+/// The registry's half of <c>ChordServices</c>. The methods of a node say whose they are.
+/// </summary>
+internal sealed class LegacyRegistryService(RegistryTableManager tableManager) : ChordServices.ChordServicesBase
+{
+    public override Task<register_output> register(register_input request, ServerCallContext context)
+    {
+        if (!HostAndPort.TryCreate(request.Ipaddr, request.Port, out var address, out var error))
+        {
+            throw new RpcException(new Status(StatusCode.InvalidArgument, error));
+        }
+
+        return Task.FromResult(
+            ApplyTableChange(() => tableManager.RegisterNode(address)) is { } node
+                ? new register_output { Id = node.Id, M = $"{tableManager.Table.IdBits}" }
+                : new register_output { Id = LegacyProtocolStrings.NoNodeId, M = LegacyProtocolStrings.RingFullMessage }
+        );
+    }
+
+    public override Task<deregister_output> deregister(deregister_input request, ServerCallContext context)
+    {
+        var removed = ApplyTableChange(() => tableManager.RemoveNode(request.Id));
+        var message = removed
+            ? LegacyProtocolStrings.FormatDeregistered(request.Id)
+            : LegacyProtocolStrings.FormatNodeNotFound(request.Id);
+        return Task.FromResult(new deregister_output { State = removed, Message = message });
+    }
+
+    public override Task<pft_output> populate_finger_table(pft_input request, ServerCallContext context)
+    {
+        var table = tableManager.Table;
+        var node = table.Find(request.Id)
+            ?? throw new RpcException(
+                new Status(StatusCode.NotFound, LegacyProtocolStrings.FormatNodeNotFound(request.Id))
+            );
+        var fingers = table.GetFingers(node).Select(FormatNodeEntry);
+        return Task.FromResult(
+            new pft_output { Predecessor = table.GetPredecessor(node).Id, FingerTable = { fingers } }
+        );
+    }
+
+    public override Task<gci_output> get_chord_info(gci_input request, ServerCallContext context) =>
+        Task.FromResult(new gci_output { Info = { tableManager.Table.Nodes.Select(FormatNodeEntry) } });
+
+    public override Task<connection_type_output> connection_type(
+        connection_type_input request,
+        ServerCallContext context
+    ) => Task.FromResult(new connection_type_output { Type = LegacyProtocolStrings.RegistryConnectionType });
+
+    public override Task<save_output> save(save_input request, ServerCallContext context) =>
+        throw CreateNodeOnlyMethodError("save");
+
+    public override Task<remove_output> remove(remove_input request, ServerCallContext context) =>
+        throw CreateNodeOnlyMethodError("remove");
+
+    public override Task<find_output> find(find_input request, ServerCallContext context) =>
+        throw CreateNodeOnlyMethodError("find");
+
+    public override Task<deligate_output> deligate_ids(deligate_input request, ServerCallContext context) =>
+        throw CreateNodeOnlyMethodError("deligate_ids");
+
+    public override Task<gft_output> get_finger_table(gft_input request, ServerCallContext context) =>
+        throw CreateNodeOnlyMethodError("get_finger_table");
+
+    private static RpcException CreateNodeOnlyMethodError(string method) =>
+        new(new Status(StatusCode.Unimplemented, $"This is the registry: {method} is for a node."));
+
+    private static T ApplyTableChange<T>(Func<T> change)
+    {
+        try
+        {
+            return change();
+        }
+        catch (IOException failure)
+        {
+            throw new RpcException(
+                new Status(StatusCode.Unavailable, $"The registry cannot write its table: {failure.Message}", failure)
+            );
+        }
+    }
+
+    private static string FormatNodeEntry(RegisteredNode node) => new LegacyNodeEntry(node.Id, node.Address).ToString();
+}

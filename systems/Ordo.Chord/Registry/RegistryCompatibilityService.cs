@@ -1,0 +1,31 @@
+using Grpc.Core;
+using Ordo.Chord.Classic;
+using Ordo.Chord.Facade;
+
+namespace Ordo.Chord.Registry;
+
+/// <summary>
+/// <c>RegistryClientService</c>: the registry for clients of another implementation.
+/// </summary>
+internal sealed class RegistryCompatibilityService(RegistryTableManager tableManager)
+    : RegistryClientService.RegistryClientServiceBase
+{
+    public override async Task get_chord_info(
+        Empty request,
+        IServerStreamWriter<NodeInfoItem> responseStream,
+        ServerCallContext context
+    )
+    {
+        responseStream.WriteOptions = new WriteOptions(WriteFlags.BufferHint);
+        foreach (var node in tableManager.Table.Nodes)
+        {
+            await responseStream.WriteAsync(
+                new NodeInfoItem { Id = node.Id, Address = node.Address },
+                context.CancellationToken
+            );
+        }
+    }
+
+    public override Task<ConnectResponse> connect(Empty request, ServerCallContext context) =>
+        Task.FromResult(new ConnectResponse { Type = LegacyProtocolStrings.CompatibilityRegistryConnectionType });
+}

@@ -1,0 +1,102 @@
+using Grpc.Core;
+using Ordo.Chord.Classic;
+using Ordo.Chord.Core;
+using Ordo.Chord.Core.Keys;
+using Ordo.Chord.Node;
+using Ordo.CommandLine;
+
+namespace Ordo.Chord.RegistryMode;
+
+/// <summary>
+/// Keys that come from a successor that speaks the classic protocol only, and that go to one.
+/// </summary>
+/// <param name="peerDetector">Who speaks the classic protocol only.</param>
+/// <param name="warn">Gets a line when keys stay where they should not.</param>
+internal sealed class LegacyKeyHandover(NodeHost host, PeerProtocolDetector peerDetector, Action<string> warn)
+{
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>How long the others need to see a new table: they ask for it once a second.</summary>
+    private static readonly TimeSpan TablePropagationDelay = TimeSpan.FromSeconds(1.5);
+
+    /// <summary>Takes the keys of this node's range over, once it stands in the table.</summary>
+    public async Task TakeOverKeysAsync(CancellationToken cancellation)
+    {
+        var (successor, from, to) = await host.InvokeOnEventLoopAsync(
+            (nodes, _) => (nodes[0].RoutingTable.Successor, nodes[0].OwnedRange.Start, nodes[0].Self.Id),
+            cancellation
+        );
+        if (GetLegacyAddress(successor) is not { } address)
+        {
+            return;
+        }
+
+        using var peer = new LegacyProtocolClient(address, CallTimeout);
+        var space = host.Options.IdSpace;
+        try
+        {
+            foreach (var ids in LegacyRangeCodec.GetIdBatches(space, from, to))
+            {
+                var response = await peer.RequestKeyHandoverAsync(new deligate_input { Ids = { ids } }, cancellation);
+                var entries = LegacyRangeCodec.ToStoreEntries(space, response);
+                await host.InvokeOnEventLoopAsync(
+                    (nodes, now) =>
+                    {
+                        nodes[0].ImportLegacyEntries(now, entries);
+                        return true;
+                    },
+                    cancellation
+                );
+            }
+        }
+        catch (RpcException failure)
+        {
+            warn(
+                $"node {space.FormatId(successor.Id)} at {successor.Address} did not hand over the keys of its old range: {failure.Status.Detail}"
+            );
+        }
+    }
+
+    /// <summary>
+    /// Gives the keys of this node to its successor, once others have had time to see in the table that it is gone.
+    /// </summary>
+    /// <returns>Why some keys were not handed over, or null on success.</returns>
+    public async Task<string?> HandOverKeysAsync()
+    {
+        var (successor, entries) = await host.InvokeOnEventLoopAsync(
+            (nodes, _) => (nodes[0].RoutingTable.Successor, GetOwnedEntries(nodes[0]))
+        );
+        if (entries.Count == 0 || GetLegacyAddress(successor) is not { } address)
+        {
+            return null;
+        }
+
+        await Task.Delay(TablePropagationDelay);
+        using var peer = new LegacyProtocolClient(address, CallTimeout);
+        var savedCount = 0;
+        try
+        {
+            foreach (var entry in entries)
+            {
+                await peer.SaveAsync(LegacyRangeCodec.GetLegacyKey(host.Options.IdSpace, entry), entry.Text!);
+                savedCount++;
+            }
+
+            return null;
+        }
+        catch (RpcException failure)
+        {
+            return $"{successor.Address} accepted only {savedCount} of {entries.Count} ({failure.Status.Detail})";
+        }
+    }
+
+    /// <summary>Copies of what others own stay with them.</summary>
+    private static List<StoreEntry> GetOwnedEntries(ChordNode node) =>
+        [.. node.Store.GetAll().Where(entry => !entry.IsTombstone && node.OwnedRange.Owns(entry.Name.KeyId))];
+
+    private HostAndPort? GetLegacyAddress(NodeRef successor) =>
+        peerDetector.LegacyAddresses.Contains(successor.Address)
+        && HostAndPort.TryParse(successor.Address, out var address)
+            ? address
+            : null;
+}

@@ -1,0 +1,285 @@
+using System.Diagnostics;
+using System.Globalization;
+using Grpc.Core;
+using Ordo.Chord.Classic;
+using Ordo.Chord.Core;
+using Ordo.Chord.Core.Messages;
+using Ordo.Chord.Transport;
+using Ordo.CommandLine;
+
+namespace Ordo.Chord.RegistryMode;
+
+/// <summary>Stands in for the nodes that speak the classic protocol only.</summary>
+/// <remarks>
+/// An operation becomes a call of the same method there, and what comes back becomes the outcome. What
+/// only our own nodes can be asked is answered from the registry's table, so that no lookup takes the others for dead.
+/// </remarks>
+/// <param name="post">Takes an answer to whoever asked.</param>
+internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envelope> post) : IDisposable
+{
+    /// <summary>
+    /// How many calls may be under way. A node written against the spec works on ten at a time; the others wait there.
+    /// </summary>
+    private const int MaxInFlightCalls = 1024;
+
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(4);
+
+    private readonly Dictionary<string, LegacyProtocolClient> _clientsByAddress = [];
+    private readonly Dictionary<ulong, long> _forwardedWrites = [];
+    private int _inFlightCallCount;
+
+    /// <summary>The registry's table; null until there is one.</summary>
+    public RegistryView? RegistryView { get; private set; }
+
+    /// <summary>The addresses that speak the classic protocol only.</summary>
+    public IReadOnlySet<string> LegacyAddresses { get; private set; } = new HashSet<string>();
+
+    /// <summary>
+    /// Takes the registry's table, and who in it speaks the classic protocol only; the loop calls this.
+    /// </summary>
+    public void UpdateRegistryView(RegistryView table, IReadOnlySet<string> legacyAddresses)
+    {
+        RegistryView = table;
+        LegacyAddresses = legacyAddresses;
+        foreach (var (operationId, startedAt) in _forwardedWrites)
+        {
+            if (Stopwatch.GetElapsedTime(startedAt) > CallTimeout * 2)
+            {
+                _forwardedWrites.Remove(operationId);
+            }
+        }
+
+        foreach (var (address, peer) in _clientsByAddress)
+        {
+            if (!legacyAddresses.Contains(address) && _clientsByAddress.Remove(address))
+            {
+                peer.Dispose();
+            }
+        }
+    }
+
+    /// <summary>Takes a message for such a node; the loop calls this.</summary>
+    public void Forward(Envelope envelope)
+    {
+        var (from, to, message) = envelope;
+        switch (message)
+        {
+            case Operation operation when HostAndPort.TryParse(to.Address, out var address):
+                Forward(operation, to, address);
+                break;
+            case StoreRequest request when HostAndPort.TryParse(to.Address, out var address):
+                _ = SaveEntriesOnPeerAsync(GetOrCreateClient(address), from, to, request);
+                break;
+            case Ping ping:
+                post(new Envelope(to, from, new Pong(ping.RequestId)));
+                break;
+            case LookupStepRequest lookup when RegistryView is not null:
+                var owner = RegistryView.FindOwner(lookup.Target);
+                post(
+                    new Envelope(
+                        to,
+                        from,
+                        new LookupStepResponse(lookup.RequestId, owner == to, null, owner == to ? [] : [owner], [])
+                    )
+                );
+                break;
+        }
+    }
+
+    public void Dispose()
+    {
+        foreach (var peer in _clientsByAddress.Values)
+        {
+            peer.Dispose();
+        }
+    }
+
+    private void Forward(Operation operation, NodeRef to, HostAndPort address)
+    {
+        if (operation.Kind.IsWrite() && !_forwardedWrites.TryAdd(operation.OperationId, Stopwatch.GetTimestamp()))
+        {
+            // A classic node does not know that it was asked before: what the first call finds is the answer to this
+            // one, too.
+            return;
+        }
+
+        if (Interlocked.Increment(ref _inFlightCallCount) > MaxInFlightCalls)
+        {
+            Interlocked.Decrement(ref _inFlightCallCount);
+            post(
+                new Envelope(
+                    to,
+                    operation.Origin,
+                    CreateOutcome(
+                        operation,
+                        to,
+                        OutcomeKind.Rejected,
+                        $"{FormatNode(to)} has too much to do: try again"
+                    )
+                )
+            );
+            return;
+        }
+
+        _ = ForwardOperationAsync(GetOrCreateClient(address), to, operation, RegistryView);
+    }
+
+    private LegacyProtocolClient GetOrCreateClient(HostAndPort address)
+    {
+        if (!_clientsByAddress.TryGetValue(address.ToString(), out var peer))
+        {
+            _clientsByAddress.Add(address.ToString(), peer = new LegacyProtocolClient(address, CallTimeout));
+        }
+
+        return peer;
+    }
+
+    /// <summary>
+    /// Saves copies of a dead node of ours at the classic node that owns them by now, which keeps what it has already.
+    /// </summary>
+    private async Task SaveEntriesOnPeerAsync(LegacyProtocolClient peer, NodeRef from, NodeRef to, StoreRequest request)
+    {
+        var isFull = false;
+        try
+        {
+            await Task.WhenAll(
+                request
+                    .Entries.Where(entry => !entry.IsTombstone)
+                    .Select(entry => peer.SaveAsync(LegacyRangeCodec.GetLegacyKey(options.IdSpace, entry), entry.Text!))
+            );
+        }
+        catch (Exception failure) when (failure is RpcException or ObjectDisposedException)
+        {
+            // Not all of them: they stay here, and are given again.
+            isFull = true;
+        }
+
+        post(new Envelope(to, from, new StoreResponse(request.RequestId, [], to.Id, isFull)));
+    }
+
+    private async Task ForwardOperationAsync(
+        LegacyProtocolClient peer,
+        NodeRef node,
+        Operation operation,
+        RegistryView? table
+    )
+    {
+        OperationOutcome outcome;
+        try
+        {
+            outcome = await CallAsync(peer, node, operation, table);
+        }
+        catch (RpcException failure)
+        {
+            var kind = PeerChannel.IsConnectFailure(failure) ? OutcomeKind.Rejected : OutcomeKind.Unknown;
+            outcome = CreateOutcome(operation, node, kind, $"{FormatNode(node)}: {failure.Status.Detail}");
+        }
+        catch (ObjectDisposedException)
+        {
+            outcome = CreateOutcome(
+                operation,
+                node,
+                OutcomeKind.Unknown,
+                $"{FormatNode(node)} left the ring meanwhile"
+            );
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _inFlightCallCount);
+        }
+
+        post(new Envelope(node, operation.Origin, outcome));
+    }
+
+    private async Task<OperationOutcome> CallAsync(
+        LegacyProtocolClient peer,
+        NodeRef node,
+        Operation operation,
+        RegistryView? table
+    )
+    {
+        switch (operation.Kind)
+        {
+            case OperationKind.Find:
+                var found = await peer.FindAsync(operation.Key);
+                return CreateOutcome(
+                    operation,
+                    ResolveOwner(found, node, table),
+                    found.State ? OutcomeKind.Success : OutcomeKind.NotFound
+                );
+            case OperationKind.PutIfAbsent:
+                var saved = await peer.SaveAsync(operation.Key, operation.Text ?? "");
+                return CreateOutcome(
+                    operation,
+                    ResolveOwner(saved.Message, node, table),
+                    saved.State ? OutcomeKind.Success : OutcomeKind.AlreadyExists
+                );
+            case OperationKind.Put:
+                await peer.RemoveAsync(operation.Key);
+                var put = await peer.SaveAsync(operation.Key, operation.Text ?? "");
+                return CreateOutcome(
+                    operation,
+                    ResolveOwner(put.Message, node, table),
+                    put.State ? OutcomeKind.Success : OutcomeKind.AlreadyExists
+                );
+            case OperationKind.Remove:
+                var removed = await peer.RemoveAsync(operation.Key);
+                return CreateOutcome(
+                    operation,
+                    ResolveOwner(removed.Message, node, table),
+                    removed.State ? OutcomeKind.Success : OutcomeKind.NotFound
+                );
+            case OperationKind.Locate:
+                return CreateOutcome(operation, node, OutcomeKind.Success);
+            default:
+                return CreateOutcome(
+                    operation,
+                    node,
+                    OutcomeKind.Rejected,
+                    $"{FormatNode(node)} speaks the classic protocol, which does not hand out texts"
+                );
+        }
+    }
+
+    private string FormatNode(NodeRef node) => $"node {options.IdSpace.FormatId(node.Id)} at {node.Address}";
+
+    private static OperationOutcome CreateOutcome(
+        Operation operation,
+        NodeRef owner,
+        OutcomeKind kind,
+        string? error = null
+    ) => new(operation.RequestId, kind, owner, null, [.. operation.Path, owner], error);
+
+    /// <summary>
+    /// The node that a classic answer tells by number and address; the one that was asked when it makes no sense.
+    /// </summary>
+    private NodeRef ResolveOwner(find_output found, NodeRef calledNode, RegistryView? table)
+    {
+        if (found.Id < 0 || found.Id >= 1L << options.IdSpace.Bits)
+        {
+            return calledNode;
+        }
+
+        return HostAndPort.TryParse(found.Addr, out var address)
+            ? new NodeRef(options.IdSpace.NumberToId(found.Id), $"{address}")
+            : table?.FindNodeById(found.Id) ?? calledNode;
+    }
+
+    /// <summary>
+    /// Returns the owner that a response names by ID only, or the node that was called if it names no valid ID.
+    /// </summary>
+    /// <remarks>
+    /// The called node may have forwarded the request to a node that joined after this node last read the registry's
+    /// table. The result then has the owner's ID and the address of the called node, through which it was reached.
+    /// </remarks>
+    private NodeRef ResolveOwner(string message, NodeRef calledNode, RegistryView? table)
+    {
+        var isNumber = int.TryParse(message, NumberStyles.None, CultureInfo.InvariantCulture, out var number);
+        if (!isNumber || number >= 1L << options.IdSpace.Bits)
+        {
+            return calledNode;
+        }
+
+        return table?.FindNodeById(number) ?? new NodeRef(options.IdSpace.NumberToId(number), calledNode.Address);
+    }
+}

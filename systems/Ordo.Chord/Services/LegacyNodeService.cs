@@ -1,0 +1,178 @@
+using Grpc.Core;
+using Ordo.Chord.Classic;
+using Ordo.Chord.Core;
+using Ordo.Chord.Core.Keys;
+using Ordo.Chord.Core.Messages;
+using Ordo.Chord.Node;
+
+namespace Ordo.Chord.Services;
+
+/// <summary>The node's half of <c>ChordServices</c>; calls wait until the node has its id.</summary>
+/// <param name="hostReady">The host, once it is on its ring.</param>
+/// <param name="refreshTable">
+/// Has the table looked at again, in a registry's ring, since the owner of a place has asked for its keys.
+/// </param>
+internal sealed class LegacyNodeService(Task<NodeHost> hostReady, Func<int, CancellationToken, Task> refreshTable)
+    : ChordServices.ChordServicesBase
+{
+    /// <summary>
+    /// How much one answer hands over, as other programs take 4 MiB; the rest is saved at its new owner one by one.
+    /// </summary>
+    private const int MaxHandoverBytes = 3 * 1024 * 1024;
+
+    /// <summary>
+    /// The fingers as a classic table has them: each node once, where it comes first; alone, itself.
+    /// </summary>
+    public static List<NodeRef> GetDistinctFingers(ChordNode node) =>
+        [.. node.RoutingTable.Fingers.Select(finger => finger ?? node.Self).Distinct()];
+
+    public override async Task<save_output> save(save_input request, ServerCallContext context)
+    {
+        var host = await hostReady.WaitAsync(context.CancellationToken);
+        if (
+            await host.ImportKeyFromDepartedNodeAsync(request.Key, request.Text, context.CancellationToken) is { } isNew
+        )
+        {
+            var self = await host.InvokeOnEventLoopAsync((nodes, _) => nodes[0].Self, context.CancellationToken);
+            return new save_output { State = isNew, Message = FormatNodeId(host, self) };
+        }
+
+        var (_, outcome) = await GrpcKeyOperations.ExecuteAsync(
+            hostReady,
+            OperationKind.PutIfAbsent,
+            request.Key,
+            request.Text,
+            context.CancellationToken
+        );
+        return new save_output
+        {
+            State = outcome.Kind == OutcomeKind.Success,
+            Message = FormatNodeId(host, outcome.Owner!),
+        };
+    }
+
+    public override async Task<remove_output> remove(remove_input request, ServerCallContext context)
+    {
+        var (host, outcome) = await GrpcKeyOperations.ExecuteAsync(
+            hostReady,
+            OperationKind.Remove,
+            request.Key,
+            null,
+            context.CancellationToken
+        );
+        var removed = outcome.Kind == OutcomeKind.Success;
+        return new remove_output
+        {
+            State = removed,
+            Message = removed ? FormatNodeId(host, outcome.Owner!) : LegacyProtocolStrings.KeyToRemoveNotFoundMessage,
+        };
+    }
+
+    public override async Task<find_output> find(find_input request, ServerCallContext context)
+    {
+        var (host, outcome) = await GrpcKeyOperations.ExecuteAsync(
+            hostReady,
+            OperationKind.Find,
+            request.Key,
+            null,
+            context.CancellationToken
+        );
+        var found = outcome.Kind == OutcomeKind.Success;
+        var id = host.Options.IdSpace.ToLegacyId(outcome.Owner!.Id);
+        return new find_output
+        {
+            State = found,
+            Id = id,
+            Addr = outcome.Owner.Address,
+            Message = found
+                ? LegacyProtocolStrings.FormatKeyFound(request.Key, id)
+                : LegacyProtocolStrings.FormatKeyNotFound(request.Key, id),
+        };
+    }
+
+    /// <summary>
+    /// Hands a range to a classic node; what is still this node's by the registry's table stays here as well.
+    /// </summary>
+    public override async Task<deligate_output> deligate_ids(deligate_input request, ServerCallContext context)
+    {
+        var host = await hostReady.WaitAsync(context.CancellationToken);
+        if (request.Ids.Count == 0)
+        {
+            return new deligate_output();
+        }
+
+        await refreshTable(request.Ids[0], context.CancellationToken);
+        var space = host.Options.IdSpace;
+        var ids = request.Ids.Select(id => space.NumberToId(id)).ToHashSet();
+        return await host.InvokeOnEventLoopAsync(
+            (nodes, _) =>
+            {
+                var output = new deligate_output();
+                var remainingBytes = MaxHandoverBytes;
+                foreach (var entry in GetLiveEntriesByKeyId(nodes[0], ids))
+                {
+                    remainingBytes -= entry.SizeInBytes;
+                    if (remainingBytes < 0)
+                    {
+                        break;
+                    }
+
+                    output.Key.Add(space.ToLegacyId(entry.Name.KeyId));
+                    output.Text.Add(entry.Text);
+                    output.Name.Add(entry.Name.Key ?? "");
+                    if (!nodes[0].OwnedRange.Owns(entry.Name.KeyId))
+                    {
+                        nodes[0].DeleteEntry(entry);
+                    }
+                }
+
+                return output;
+            },
+            context.CancellationToken
+        );
+    }
+
+    public override async Task<gft_output> get_finger_table(gft_input request, ServerCallContext context)
+    {
+        var host = await hostReady.WaitAsync(context.CancellationToken);
+        var space = host.Options.IdSpace;
+        return await host.InvokeOnEventLoopAsync(
+            (nodes, _) =>
+                new gft_output
+                {
+                    Id = space.ToLegacyId(nodes[0].Self.Id),
+                    FingerTable =
+                    {
+                        GetDistinctFingers(nodes[0])
+                            .Select(node => new LegacyNodeEntry(space.ToLegacyId(node.Id), node.Address).ToString()),
+                    },
+                },
+            context.CancellationToken
+        );
+    }
+
+    public override Task<connection_type_output> connection_type(
+        connection_type_input request,
+        ServerCallContext context
+    ) => Task.FromResult(new connection_type_output { Type = LegacyProtocolStrings.NodeConnectionType });
+
+    public override Task<register_output> register(register_input request, ServerCallContext context) =>
+        throw CreateRegistryOnlyMethodError("register");
+
+    public override Task<deregister_output> deregister(deregister_input request, ServerCallContext context) =>
+        throw CreateRegistryOnlyMethodError("deregister");
+
+    public override Task<pft_output> populate_finger_table(pft_input request, ServerCallContext context) =>
+        throw CreateRegistryOnlyMethodError("populate_finger_table");
+
+    public override Task<gci_output> get_chord_info(gci_input request, ServerCallContext context) =>
+        throw CreateRegistryOnlyMethodError("get_chord_info");
+
+    private static RpcException CreateRegistryOnlyMethodError(string method) =>
+        new(new Status(StatusCode.Unimplemented, $"This is a node: {method} is for the registry."));
+
+    private static List<StoreEntry> GetLiveEntriesByKeyId(ChordNode node, HashSet<RingId> ids) =>
+        [.. node.Store.GetAll().Where(entry => !entry.IsTombstone && ids.Contains(entry.Name.KeyId))];
+
+    private static string FormatNodeId(NodeHost host, NodeRef owner) => $"{host.Options.IdSpace.ToLegacyId(owner.Id)}";
+}

@@ -1,0 +1,80 @@
+using Grpc.Core;
+using Ordo.Chord.Classic;
+using Ordo.Chord.Core.Messages;
+using Ordo.Chord.Facade;
+using Ordo.Chord.Node;
+
+namespace Ordo.Chord.Services;
+
+/// <summary><c>NodeService</c>: a node for clients of another implementation.</summary>
+/// <remarks>
+/// Its clients print the second word of what <c>save</c> answers, and all of what the others do, as the id of the node.
+/// </remarks>
+internal sealed class NodeCompatibilityService(Task<NodeHost> hostReady) : NodeService.NodeServiceBase
+{
+    public override async Task get_finger_table(
+        Empty request,
+        IServerStreamWriter<NodeInfoItem> responseStream,
+        ServerCallContext context
+    )
+    {
+        var host = await hostReady.WaitAsync(context.CancellationToken);
+        foreach (
+            var node in await host.InvokeOnEventLoopAsync(
+                (nodes, _) => LegacyNodeService.GetDistinctFingers(nodes[0]),
+                context.CancellationToken
+            )
+        )
+        {
+            var item = new NodeInfoItem { Id = host.Options.IdSpace.ToLegacyId(node.Id), Address = node.Address };
+            await responseStream.WriteAsync(item, context.CancellationToken);
+        }
+    }
+
+    public override Task<NodeActionResponse> save(SaveRequest request, ServerCallContext context) =>
+        ExecuteAsync(OperationKind.PutIfAbsent, request.Key, request.Text, context);
+
+    public override Task<NodeActionResponse> remove(FindRemoveRequest request, ServerCallContext context) =>
+        ExecuteAsync(OperationKind.Remove, request.Key, null, context);
+
+    public override Task<NodeActionResponse> find(FindRemoveRequest request, ServerCallContext context) =>
+        ExecuteAsync(OperationKind.Find, request.Key, null, context);
+
+    public override async Task<ConnectResponse> connect(Empty request, ServerCallContext context)
+    {
+        var host = await hostReady.WaitAsync(context.CancellationToken);
+        var id = await host.InvokeOnEventLoopAsync(
+            (nodes, _) => host.Options.IdSpace.ToLegacyId(nodes[0].Self.Id),
+            context.CancellationToken
+        );
+        return new ConnectResponse { Type = LegacyProtocolStrings.FormatCompatibilityNodeConnectionType(id) };
+    }
+
+    private async Task<NodeActionResponse> ExecuteAsync(
+        OperationKind kind,
+        string key,
+        string? text,
+        ServerCallContext context
+    )
+    {
+        var (host, outcome) = await GrpcKeyOperations.ExecuteAsync(
+            hostReady,
+            kind,
+            key,
+            text,
+            context.CancellationToken
+        );
+        var id = host.Options.IdSpace.ToLegacyId(outcome.Owner!.Id);
+        var node = LegacyProtocolStrings.FormatCompatibilityNodeConnectionType(id);
+        return new NodeActionResponse
+        {
+            Status = outcome.Kind == OutcomeKind.Success,
+            Message = outcome.Kind switch
+            {
+                OutcomeKind.AlreadyExists => $"key {key} already exists on {node}",
+                OutcomeKind.NotFound => $"key {key} does not exist on {node}",
+                _ => kind == OperationKind.PutIfAbsent ? node : $"{id}",
+            },
+        };
+    }
+}

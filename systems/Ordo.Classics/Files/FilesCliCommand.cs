@@ -1,0 +1,116 @@
+using System.CommandLine;
+using Ordo.CommandLine;
+using Ordo.Primitives;
+using Ordo.Systems;
+
+namespace Ordo.Classics.Files;
+
+/// <summary><c>ordo classic files</c>, a file system that is replicated in the style of ZooKeeper.</summary>
+internal static class FilesCliCommand
+{
+    public static CliCommand Create()
+    {
+        var arguments = new Argument<string[]>("server")
+        {
+            Description =
+                "The server's number, the configuration file and an optional history file to start from. Without arguments, three servers start on this machine.",
+            HelpName = "N CONFIG [HISTORY]",
+            Arity = ArgumentArity.ZeroOrMore,
+        };
+        var dataOption = new Option<string>("--data")
+        {
+            Description = "The directory that holds the data directory of each server. Default ./ordo-data/files.",
+            HelpName = "DIR",
+            DefaultValueFactory = _ => Path.Combine("ordo-data", "files"),
+        };
+        var command = new CliCommand(
+            "files",
+            "Replicates small text files with the bully election and Zab. Changes need a quorum of the servers.",
+            "ordo classic files",
+            "ordo classic files 0 servers.config",
+            "ordo classic files client localhost 2002"
+        )
+        {
+            arguments,
+            dataOption,
+            CreateClientCommand(),
+        };
+        command.SetServerAction(
+            async (parseResult, stop) =>
+            {
+                await using var printer = new LinePrinter(parseResult.InvocationConfiguration.Output);
+                var directory = parseResult.GetRequiredValue(dataOption);
+                switch (parseResult.GetValue(arguments) ?? [])
+                {
+                    case []:
+                        await RunClusterAsync(directory, printer, stop);
+                        break;
+                    case var values when values.Contains("--processes"):
+                        throw new CommandException(
+                            "Omit --processes. 'ordo classic files' always runs each server in its own process.",
+                            CommandException.UsageExitCode
+                        );
+                    case [var number, var configPath]:
+                        await RunServerAsync(number, configPath, historyPath: null, directory, printer, stop);
+                        break;
+                    case [var number, var configPath, var historyPath]:
+                        await RunServerAsync(number, configPath, historyPath, directory, printer, stop);
+                        break;
+                    default:
+                        printer.Print("[!] USAGE:");
+                        printer.Print(
+                            "    $ ordo classic files <int server_num> <config file path> [<transaction-history-file>]"
+                        );
+                        throw new CommandException("A server needs its number and the file that names all servers.");
+                }
+            }
+        );
+        return command;
+    }
+
+    private static Task RunClusterAsync(string directory, LinePrinter printer, CancellationToken stop)
+    {
+        var configPath = Path.Combine(directory, "servers.config");
+        return ServerProcessGroup.RunAllAsync(
+            configPath,
+            FilesConfig.DefaultContents,
+            path => FilesConfig.Read(path).Select(server => (server.Number, BuildArguments(server))),
+            printer,
+            stop
+        );
+
+        IReadOnlyList<string> BuildArguments(FilesServerConfig server) =>
+            [SystemCommand.Name, "files", $"{server.Number}", configPath, "--data", directory];
+    }
+
+    private static Task RunServerAsync(
+        string number,
+        string configPath,
+        string? historyPath,
+        string directory,
+        LinePrinter printer,
+        CancellationToken stop
+    )
+    {
+        var servers = FilesConfig.Read(configPath);
+        var self = servers.FirstOrDefault(server => $"{server.Number}" == number)
+            ?? throw new CommandException(
+                $"{configPath} has no server '{number}', only {string.Join(", ", servers.Select(server => server.Number))}."
+            );
+        return FilesHost.RunAsync(
+            self,
+            servers,
+            Path.Combine(directory, $"server-{self.Number}"),
+            historyPath,
+            line => printer.Print(LineSanitizer.Sanitize(line)), // Lines quote commands, which may contain control characters.
+            stop
+        );
+    }
+
+    private static CliCommand CreateClientCommand() =>
+        ServerCommandHelpers.CreateClientCommand(
+            "Sends commands to one server: create, delete, read, append, sleep, exit.",
+            "ordo classic files client localhost 2002",
+            (server, output, _) => FilesClient.RunAsync(server, StandardInput.Reader, output)
+        );
+}

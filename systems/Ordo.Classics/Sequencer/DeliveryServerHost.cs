@@ -1,0 +1,76 @@
+using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
+using Ordo.Classics.Core.Sequencer;
+using Ordo.Classics.Hosting;
+using Ordo.Systems.Hosting;
+
+namespace Ordo.Classics.Sequencer;
+
+/// <summary>Connects a <see cref="DeliveryServerNode"/> to its port. Each connection carries one ID.</summary>
+internal sealed class DeliveryServerHost
+{
+    /// <summary>Enough for a full hold-back queue and as many connections that have not sent an ID yet.</summary>
+    public const int MaxConnections = 2 * DeliveryServerNode.MaxHoldBackQueueLength;
+
+    private readonly NodeEventLoop<SequencerMessage> _loop;
+    private readonly int _port;
+    private readonly Action<string> _print;
+
+    private DeliveryServerHost(DeliveryServerNode node, Journal journal, int port, Action<string> print)
+    {
+        _loop = new NodeEventLoop<SequencerMessage>(
+            node,
+            journal,
+            send: (_, _) => throw new UnreachableException("A server only responds to requests."),
+            print
+        );
+        _port = port;
+        _print = print;
+    }
+
+    /// <summary>Opens a server's journal and port, and runs the server until it is canceled.</summary>
+    /// <remarks>If the server cannot start, the task has already failed when this method returns.</remarks>
+    public static async Task RunAsync(
+        IPEndPoint address,
+        DataDirectory data,
+        Action<string> print,
+        CancellationToken stop
+    )
+    {
+        using var journal = data.OpenServerJournal(address.Port, out var node);
+
+        // There are more handlers than connections, so silent connections are evicted before they use up the handlers.
+        using var listener = new SocketListener(address, MaxConnections, maxHandlers: 2 * MaxConnections);
+        var host = new DeliveryServerHost(node, journal, address.Port, print);
+        print($"Listenning on server: {address.Port}"); // The original's spelling.
+        await TaskGroup.RunAsync(
+            [host._loop.RunAsync, token => listener.RunAsync(host.ServeConnectionAsync, token)],
+            stop
+        );
+    }
+
+    private async Task ServeConnectionAsync(
+        Socket connection,
+        ConnectionTable.Entry entry,
+        CancellationToken cancellation
+    )
+    {
+        // The message has no terminator and the sender keeps the connection open, so one read is the message.
+        var buffer = new byte[WireFormat.MaxMessageBytes];
+        var length = await connection.ReceiveAsync(buffer, cancellation);
+        if (WireFormat.ParseId(buffer.AsSpan(0, length)) is not { } id)
+        {
+            return;
+        }
+
+        entry.MarkActive();
+        var sender = (IPEndPoint)connection.RemoteEndPoint!;
+        _print($"Sequencer is sending request for port {_port} from  ('{sender.Address}', {sender.Port})");
+        var response = await _loop.SubmitRequestAsync(SequencerMessage.Broadcast(id), cancellation);
+        if (response.Kind == SequencerMessageKind.Acknowledgment)
+        {
+            await connection.SendAsync(WireFormat.EncodeId(response.Id), cancellation);
+        }
+    }
+}

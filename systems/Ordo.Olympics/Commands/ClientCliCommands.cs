@@ -1,0 +1,350 @@
+using System.CommandLine;
+using System.Diagnostics;
+using System.Globalization;
+using System.Text.Json.Nodes;
+using Ordo.CommandLine;
+using Ordo.Olympics.Api;
+using Ordo.Olympics.Scores;
+using Ordo.Systems;
+
+namespace Ordo.Olympics.Commands;
+
+/// <summary>The terminal clients, with the menus of the original programs.</summary>
+internal static class ClientCliCommands
+{
+    private static readonly TimeSpan ScorePollInterval = TimeSpan.FromSeconds(5);
+    private static readonly string TeamPrompt = $"Enter team name ({FormatList(ScoreService.TeamNames)}):";
+    private static readonly string EventPrompt = $"Enter event type ({FormatList(ScoreService.SportEventNames)}):";
+
+    /// <summary><c>ordo olympics client</c>.</summary>
+    public static CliCommand CreateClientCommand() =>
+        Create(
+            "client",
+            "Shows scores and medals.",
+            "dispatcher",
+            delay: null,
+            (client, parseResult, stop) =>
+                Task.WhenAny(
+                        PollScoresAsync(client, parseResult, stop),
+                        RunMenuAsync(
+                            parseResult,
+                            stop,
+                            ("getMedalTally", () =>
+                                QueryAndPrintAsync(
+                                    client,
+                                    parseResult,
+                                    TeamPrompt,
+                                    "getMedalTally",
+                                    "Medals and Timestamps:",
+                                    "medals",
+                                    " =  ",
+                                    stop
+                                )
+                            ),
+                            ("getScore", () =>
+                                QueryAndPrintAsync(
+                                    client,
+                                    parseResult,
+                                    EventPrompt,
+                                    "getScore",
+                                    "Score:",
+                                    "scores",
+                                    " : ",
+                                    stop
+                                )
+                            )
+                        )
+                    )
+                    .Unwrap(),
+            (client, _, stop) =>
+                [
+                    ("getScore", () => client.CallFrontEndAsync(true, stop, "getScore", "Luge")),
+                    ("getMedalTally", () => client.CallFrontEndAsync(true, stop, "getMedalTally", "Gaul")),
+                ]
+        );
+
+    /// <summary><c>ordo olympics cacofonix</c>.</summary>
+    public static CliCommand CreateScoreUpdaterCommand()
+    {
+        var delay = CliOptions.SecondsOption(
+            "--request_delay",
+            "How long to wait between two of --num_requests.",
+            0,
+            3600
+        );
+        return Create(
+            "cacofonix",
+            "Sets scores, and counts medals.",
+            "server",
+            delay,
+            (client, parseResult, stop) => RunMenuAsync(parseResult, stop, ("setScore", async () =>
+                    {
+                        var eventName = await PromptAsync(parseResult, EventPrompt, stop);
+                        var rome = await PromptAsync(parseResult, "Enter score of Rome:", stop);
+                        await PrintUpdateResultAsync(
+                            client.CallFrontEndAsync(
+                                true,
+                                stop,
+                                "setScore",
+                                eventName,
+                                rome,
+                                await PromptAsync(parseResult, "Enter score of Gaul:", stop),
+                                OlympicsCliOptions.ScoreUpdateSecret
+                            ),
+                            parseResult
+                        );
+                    }), ("incrementMedalTally", async () =>
+                    {
+                        var team = await PromptAsync(parseResult, TeamPrompt, stop);
+                        await PrintUpdateResultAsync(
+                            client.CallFrontEndAsync(
+                                false,
+                                stop,
+                                "incrementMedalTally",
+                                team,
+                                await PromptAsync(
+                                    parseResult,
+                                    $"Enter medal type ({FormatList(ScoreService.MedalTypes)}):",
+                                    stop
+                                ),
+                                OlympicsCliOptions.ScoreUpdateSecret
+                            ),
+                            parseResult
+                        );
+                    })),
+            (client, _, stop) =>
+                [
+                    ("setScore", () =>
+                        client.CallFrontEndAsync(
+                            true,
+                            stop,
+                            "setScore",
+                            "Luge",
+                            "1",
+                            "1",
+                            OlympicsCliOptions.ScoreUpdateSecret
+                        )
+                    ),
+                    ("incrementMedalTally", () =>
+                        client.CallFrontEndAsync(
+                            false,
+                            stop,
+                            "incrementMedalTally",
+                            "Gaul",
+                            "Gold",
+                            OlympicsCliOptions.ScoreUpdateSecret
+                        )
+                    ),
+                ]
+        );
+    }
+
+    private static CliCommand Create(
+        string name,
+        string description,
+        string optionPrefix,
+        Option<TimeSpan?>? delay,
+        Func<OlympicsClient, ParseResult, CancellationToken, Task> runInteractive,
+        Func<
+            OlympicsClient,
+            ParseResult,
+            CancellationToken,
+            (string Name, Func<Task<JsonObject?>> Send)[]
+        > createTimedRequests
+    )
+    {
+        var host = new Option<string>($"--{optionPrefix}_ip_addr")
+        {
+            Description = "Where the dispatcher is.",
+            HelpName = "IP",
+            DefaultValueFactory = _ => "127.0.0.1",
+        };
+        var port = CliOptions.IntegerOption(
+            $"--{optionPrefix}_port",
+            "Its port; 9000 when it is not given.",
+            1,
+            HostAndPort.MaxPort
+        );
+        var requests = CliOptions.IntegerOption(
+            "--num_requests",
+            "Ask so often without a menu, and tell how long each takes.",
+            1,
+            int.MaxValue
+        );
+        var command = new CliCommand(
+            name,
+            description,
+            $"ordo {SystemCommand.Name} {name}",
+            $"ordo {SystemCommand.Name} {name} --num_requests 1000"
+        )
+        {
+            host,
+            port,
+            requests,
+        };
+        if (delay is not null)
+        {
+            command.Add(delay);
+        }
+
+        command.SetServerAction(
+            async (parseResult, stop) =>
+            {
+                await using var client = new OlympicsClient(
+                    $"{parseResult.GetValue(host)}:{parseResult.GetValue(port) ?? 9000}",
+                    parseResult.InvocationConfiguration.Output
+                );
+                if (parseResult.GetValue(requests) is not { } count)
+                {
+                    await runInteractive(client, parseResult, stop);
+                    return;
+                }
+
+                var requestDelay = (delay is null ? null : parseResult.GetValue(delay)) ?? TimeSpan.Zero;
+                foreach (var (request, send) in createTimedRequests(client, parseResult, stop))
+                {
+                    var requestTime = new Stopwatch();
+                    var failures = new List<string>();
+                    for (var attempt = 0; attempt < count; attempt++)
+                    {
+                        await Task.Delay(requestDelay, stop);
+                        requestTime.Start();
+                        var response = await send();
+                        requestTime.Stop();
+                        if (!PeerClient.IsSuccess(response))
+                        {
+                            failures.Add($"{response?["message"] ?? "no answer came"}");
+                        }
+                    }
+
+                    foreach (var (reason, occurrences) in failures.CountBy(reason => reason))
+                    {
+                        StandardError.WriteLine($"{occurrences} of {count} {request} requests failed: {reason}.");
+                    }
+
+                    await WriteLineAsync(
+                        parseResult,
+                        $"Time taken to perform each {request} request: {(requestTime.Elapsed.TotalSeconds / count).ToString("F6", CultureInfo.InvariantCulture)}"
+                    );
+                }
+            }
+        );
+        return command;
+    }
+
+    /// <summary>Offers two choices until the input ends.</summary>
+    private static async Task RunMenuAsync(
+        ParseResult parseResult,
+        CancellationToken stop,
+        params (string Name, Func<Task> Run)[] choices
+    )
+    {
+        try
+        {
+            while (true)
+            {
+                await WriteLineAsync(parseResult, "-----------------");
+                await WriteLineAsync(parseResult, "Select from following choices:");
+                foreach (var (index, choice) in choices.Index())
+                {
+                    await WriteLineAsync(parseResult, $"{index + 1}. {choice.Name}");
+                }
+
+                var selection = await PromptAsync(parseResult, "Enter Choice (1 or 2):", stop);
+                await (
+                    selection switch
+                    {
+                        "1" => choices[0].Run(),
+                        "2" => choices[1].Run(),
+                        _ => WriteLineAsync(parseResult, $"'{selection}' is neither 1 nor 2."),
+                    }
+                );
+            }
+        }
+        catch (EndOfStreamException)
+        {
+            // Nobody types any more.
+        }
+    }
+
+    private static async Task PollScoresAsync(OlympicsClient client, ParseResult parseResult, CancellationToken stop)
+    {
+        using var timer = new PeriodicTimer(ScorePollInterval);
+        while (await timer.WaitForNextTickAsync(stop))
+        {
+            (string Request, string Row, string Label)[] queries =
+            [
+                .. ScoreService.TeamNames.Select(team => ("getMedalTally", team, "Medal Tally")),
+                .. ScoreService.SportEventNames.Select(eventName => ("getScore", eventName, "Score")),
+            ];
+            foreach (var (request, row, label) in queries)
+            {
+                await WriteLineAsync(parseResult, $"Getting {label} for {row}");
+                await client.CallFrontEndAsync(true, stop, request, row);
+            }
+        }
+    }
+
+    private static async Task QueryAndPrintAsync(
+        OlympicsClient client,
+        ParseResult parseResult,
+        string prompt,
+        string request,
+        string title,
+        string valuesField,
+        string separator,
+        CancellationToken stop
+    )
+    {
+        var response = await client.CallFrontEndAsync(
+            true,
+            stop,
+            request,
+            await PromptAsync(parseResult, prompt, stop)
+        );
+        if (response?[valuesField] is not JsonObject values)
+        {
+            await WriteLineAsync(parseResult, $"{response?["message"]}");
+            return;
+        }
+
+        await WriteLineAsync(parseResult, title);
+        foreach (var (column, value) in values)
+        {
+            var seconds = double.Parse($"{response["time"]![column]}", CultureInfo.InvariantCulture);
+            var time = DateTimeOffset.UnixEpoch.AddSeconds(seconds).LocalDateTime;
+            await WriteLineAsync(
+                parseResult,
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{column}{separator}{value} last updated at {time:ddd MMM} {time.Day, 2} {time:HH:mm:ss yyyy}"
+                )
+            );
+        }
+    }
+
+    private static async Task PrintUpdateResultAsync(Task<JsonObject?> request, ParseResult parseResult)
+    {
+        var response = await request;
+        await WriteLineAsync(
+            parseResult,
+            response is null ? "No answer came, and it may have been done: look before you do it again."
+                : $"{response["response"]}" == "success" ? "Operation Successful"
+                : $"{response["message"]}"
+        );
+    }
+
+    /// <exception cref="EndOfStreamException">The input has ended.</exception>
+    private static async Task<string> PromptAsync(ParseResult parseResult, string prompt, CancellationToken stop)
+    {
+        await WriteLineAsync(parseResult, prompt);
+        return (await Task.Run(StandardInput.Reader.ReadLine, stop).WaitAsync(stop))?.Trim()
+            ?? throw new EndOfStreamException();
+    }
+
+    private static Task WriteLineAsync(ParseResult parseResult, string line) =>
+        parseResult.InvocationConfiguration.Output.WriteLineAsync(line);
+
+    private static string FormatList(IEnumerable<string> names) =>
+        $"[{string.Join(", ", names.Select(name => $"'{name}'"))}]";
+}

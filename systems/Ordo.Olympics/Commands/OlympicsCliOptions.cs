@@ -1,0 +1,327 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+using Ordo.CommandLine;
+using Ordo.Olympics.Api;
+using Ordo.Server.Options;
+using Ordo.Systems;
+
+namespace Ordo.Olympics.Commands;
+
+/// <summary>
+/// The options that all servers share. Every process needs the same values to find the others.
+/// </summary>
+internal sealed class OlympicsCliOptions
+{
+    public const int MaxFrontEnds = 20;
+
+    private const double MinDriftRate = 0.000001;
+    private const double MaxDriftRate = 1000;
+    private const double MinPeriodSeconds = 0.05;
+    private const double MaxPeriodSeconds = 86_400;
+
+    private const int PeerPortOffset = 100; // From a server's port to the one where the others reach its member of the cluster,
+    private const int ApiPortOffset = 200; // and to the one where servers reach it that have none.
+
+    private readonly Option<IPAddress?> _dispatcherHostOption = CreateHostOption(
+        "--disp_ip",
+        "Where the dispatcher listens, and the front-ends with it.",
+        IPAddress.Loopback
+    );
+    private readonly Option<int> _dispatcherPortOption = CreatePortOption("--disp_port", "Its port.", 9000);
+    private readonly Option<int> _firstFrontEndPortOption = CreatePortOption(
+        "--fes_port",
+        "The port of front-end 0; the others have the next ones.",
+        10_000
+    );
+    private readonly Option<IPAddress?> _databaseHostOption = CreateHostOption(
+        "--db_ip",
+        "Where the database listens.",
+        IPAddress.Loopback
+    );
+    private readonly Option<int> _databasePortOption = CreatePortOption("--db_port", "Its port.", 8000);
+    private readonly Option<string> _raffleOrderingOption = new("--raffle_order")
+    {
+        Description = "Whose order of requests the raffle goes by: the front-ends', or that of the cluster's log.",
+        DefaultValueFactory = _ => "lamport",
+    };
+
+    private readonly Option<string> _scoreStoreOption = new("--store")
+    {
+        Description = "Where the scores are stored: replicated on three servers, or in the database server's files.",
+        DefaultValueFactory = _ => "replicated",
+    };
+    private readonly Option<TimeSpan?> _electionPeriodOption = CliOptions.SecondsOption(
+        "--election_period",
+        "How often each server tries to start an election. Default 6.",
+        MinPeriodSeconds,
+        MaxPeriodSeconds
+    );
+    private readonly Option<TimeSpan?> _maxClockSkewOption = CliOptions.SecondsOption(
+        "--delta",
+        "How far apart synchronized clocks may drift. Default 10.",
+        0.001,
+        3600
+    );
+    private readonly Option<double?> _driftRateOption = new("--rho")
+    {
+        Description = "The assumed drift rate. Clocks are synchronized every delta / (2 * rho) seconds. Default 5.",
+        HelpName = "RATE",
+        CustomParser = ParseDriftRate,
+    };
+
+    public OlympicsCliOptions()
+    {
+        _raffleOrderingOption.AcceptOnlyFromAmong("lamport", "ordo");
+        _scoreStoreOption.AcceptOnlyFromAmong("replicated", "files");
+    }
+
+    public Option<int> FrontEndCountOption { get; } =
+        CreatePortOption("--n_servers", $"How many front-ends there are, up to {MaxFrontEnds}.", 2);
+    public Option<bool> EnableElectionsOption { get; } =
+        CreateBooleanOption("--is_leader_election", "Whether the servers hold periodic leader elections.");
+    public Option<bool> EnableClockSyncOption { get; } =
+        CreateBooleanOption("--is_clock_sync", "Whether the leader synchronizes the clocks.");
+    public Option<bool> EnableRaffleOption { get; } =
+        CreateBooleanOption("--is_raffle", "Whether every hundredth request may win.");
+    public Option<TimeSpan?> ScorePullIntervalOption { get; } =
+        CliOptions.SecondsOption(
+            "--pull_interval",
+            "Front-ends look for new scores so often, instead of having each at once.",
+            0.01,
+            3600
+        );
+    public Option<string?> ScoreFilesDirectoryOption { get; } =
+        new("--files")
+        {
+            Description =
+                "The directory of the JSON score files. With --store files, the default is 'scores' below --data. "
+                + "With --store replicated, the database imports changed files and keeps a copy in them.",
+            HelpName = "DIR",
+        };
+
+    public ClusterCliOptions ClusterOptions { get; } = new("olympics");
+
+    private IReadOnlyList<Option> AllOptions =>
+        [
+            _dispatcherHostOption,
+            _dispatcherPortOption,
+            _firstFrontEndPortOption,
+            _databaseHostOption,
+            _databasePortOption,
+            FrontEndCountOption,
+            EnableElectionsOption,
+            EnableClockSyncOption,
+            EnableRaffleOption,
+            _electionPeriodOption,
+            _maxClockSkewOption,
+            _driftRateOption,
+            _raffleOrderingOption,
+            _scoreStoreOption,
+            ScorePullIntervalOption,
+            ScoreFilesDirectoryOption,
+            ClusterOptions.DataDirectoryOption,
+            ClusterOptions.ExternalClusterOption,
+        ];
+
+    public void AddTo(CliCommand command)
+    {
+        foreach (var option in AllOptions)
+        {
+            command.Add(option);
+        }
+    }
+
+    /// <summary>Returns the arguments that give a child process the same options.</summary>
+    public IEnumerable<string> GetChildProcessArguments(ParseResult parseResult) =>
+        AllOptions.SelectMany(option =>
+            parseResult.GetResult(option) is { Implicit: false } result
+                ? result.Tokens.Select(token => token.Value).Prepend(option.Name)
+                : []
+        );
+
+    /// <summary>What Cacofonix shows to change scores. No option: everybody on the machine sees those.</summary>
+    public static string ScoreUpdateSecret =>
+        Environment.GetEnvironmentVariable("ORDO_OLYMPICS_AUTH_ID") is not { Length: > 0 } secret
+            ? "3f7ec58a7fb3617730d1d458de624044"
+        : secret.Contains('/', StringComparison.Ordinal)
+            ? throw new CommandException("ORDO_OLYMPICS_AUTH_ID can have no slash: it is a part of paths.")
+        : secret;
+
+    public bool OrdersRaffleByClusterLog(ParseResult parseResult) =>
+        parseResult.GetValue(_raffleOrderingOption) == "ordo";
+
+    public bool UsesFileStore(ParseResult parseResult) => parseResult.GetValue(_scoreStoreOption) == "files";
+
+    /// <summary>Returns the directory of <c>--store files</c>.</summary>
+    public string GetScoreDirectory(ParseResult parseResult) =>
+        parseResult.GetValue(ScoreFilesDirectoryOption)
+        ?? Path.Combine(parseResult.GetRequiredValue(ClusterOptions.DataDirectoryOption), "scores");
+
+    public ScoreStoreSelectionGuard CreateStoreSelectionGuard(ParseResult parseResult, ServerRegistry registry)
+    {
+        var directory = UsesFileStore(parseResult)
+            ? GetScoreDirectory(parseResult)
+            : parseResult.GetValue(ScoreFilesDirectoryOption);
+        var fullPath = directory is null ? null : Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
+        return new ScoreStoreSelectionGuard(registry, parseResult.GetRequiredValue(_scoreStoreOption), fullPath);
+    }
+
+    public ElectionAndClockSettings GetElectionAndClockSettings(ParseResult parseResult)
+    {
+        var defaults = new ElectionAndClockSettings();
+        return new ElectionAndClockSettings
+        {
+            ElectionPeriod = parseResult.GetValue(_electionPeriodOption) ?? defaults.ElectionPeriod,
+            MaxClockSkew = parseResult.GetValue(_maxClockSkewOption) ?? defaults.MaxClockSkew,
+            MaxDriftRate = parseResult.GetValue(_driftRateOption) ?? defaults.MaxDriftRate,
+        };
+    }
+
+    /// <exception cref="CommandException">The options are valid one by one, but not together.</exception>
+    public void Validate(ParseResult parseResult)
+    {
+        var period = GetElectionAndClockSettings(parseResult).ClockSyncPeriod.TotalSeconds;
+        if (period is < MinPeriodSeconds or > MaxPeriodSeconds)
+        {
+            throw new CommandException(
+                $"Clocks would be synchronized every {period} seconds. Choose --delta and --rho so that "
+                    + $"delta / (2 * rho) is between {MinPeriodSeconds} and {MaxPeriodSeconds}.",
+                CommandException.UsageExitCode
+            );
+        }
+
+        if (parseResult.GetValue(ScoreFilesDirectoryOption) is "")
+        {
+            throw new CommandException("--files is empty. Name a directory.", CommandException.UsageExitCode);
+        }
+
+        if (UsesFileStore(parseResult) && parseResult.GetValue(ScorePullIntervalOption) is not null)
+        {
+            throw new CommandException(
+                "With --store files, front ends have no cache. Remove --pull_interval, or use --store replicated.",
+                CommandException.UsageExitCode
+            );
+        }
+    }
+
+    public IPEndPoint GetDispatcherAddress(ParseResult parseResult) =>
+        new(parseResult.GetRequiredValue(_dispatcherHostOption)!, parseResult.GetValue(_dispatcherPortOption));
+
+    public IPEndPoint GetDatabaseAddress(ParseResult parseResult) =>
+        new(parseResult.GetRequiredValue(_databaseHostOption)!, parseResult.GetValue(_databasePortOption));
+
+    /// <param name="number">From 0.</param>
+    public IPEndPoint GetFrontEndAddress(ParseResult parseResult, int number) =>
+        new(
+            parseResult.GetRequiredValue(_dispatcherHostOption)!,
+            parseResult.GetValue(_firstFrontEndPortOption) + number
+        );
+
+    /// <summary>Opens a server's own member of the cluster that keeps the scores, or uses those of others.</summary>
+    /// <param name="address">Where the server listens.</param>
+    public Task<BackingCluster> OpenClusterAsync(ParseResult parseResult, IPEndPoint address, CancellationToken stop)
+    {
+        // More members would cost every change more time. A majority can begin, so that a single front-end can, too.
+        IPEndPoint[] members =
+        [
+            GetDatabaseAddress(parseResult),
+            GetFrontEndAddress(parseResult, 0),
+            GetFrontEndAddress(parseResult, 1),
+        ];
+        var memberId = Array.IndexOf(members, address) + 1;
+        return memberId == 0 && parseResult.GetValue(ClusterOptions.ExternalClusterOption) is null
+            ? Task.FromResult(
+                BackingCluster.ForEndpoints(
+                    [.. members.Select(member => $"{member.Address}:{member.Port + ApiPortOffset}")],
+                    ClusterOptions.RequestTimeout
+                )
+            )
+            : ClusterOptions.OpenClusterAsync(
+                parseResult,
+                stop,
+                member =>
+                {
+                    (member.MemberId, member.ClusterName) = (memberId, "olympics");
+                    foreach (var (index, endpoint) in members.Index())
+                    {
+                        member.Members.Add(
+                            new ClusterFileMember(
+                                index + 1,
+                                $"{endpoint.Address}",
+                                endpoint.Port + ApiPortOffset,
+                                endpoint.Port + PeerPortOffset,
+                                $"server-{index + 1}"
+                            )
+                        );
+                    }
+                },
+                $"server-{memberId}"
+            );
+    }
+
+    /// <param name="defaultValue">Null for none.</param>
+    public static Option<IPAddress?> CreateHostOption(string name, string description, IPAddress? defaultValue) =>
+        new(name)
+        {
+            Description = description,
+            HelpName = "IP",
+            CustomParser = result =>
+                IPAddress.TryParse(result.Tokens[0].Value, out var host)
+                && host is { AddressFamily: AddressFamily.InterNetwork }
+                && !host.Equals(IPAddress.Any)
+                    ? host
+                    : ReportInvalidAddress(result, name),
+            DefaultValueFactory = _ => defaultValue,
+        };
+
+    private static double? ParseDriftRate(ArgumentResult result)
+    {
+        var text = result.Tokens[0].Value;
+        if (
+            double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var rho)
+            && rho is >= MinDriftRate and <= MaxDriftRate
+        )
+        {
+            return rho;
+        }
+
+        result.AddError($"--rho must be {MinDriftRate:0.######} to {MaxDriftRate}, not '{text}'");
+        return null;
+    }
+
+    private static Option<bool> CreateBooleanOption(string name, string description) =>
+        new(name)
+        {
+            Description = description,
+            HelpName = "True|False",
+            DefaultValueFactory = _ => true,
+        };
+
+    private static IPAddress? ReportInvalidAddress(ArgumentResult result, string name)
+    {
+        result.AddError(
+            $"{name} must be an address of IPv4 by which the others find it, such as 127.0.0.1, not '{result.Tokens[0].Value}'"
+        );
+        return null;
+    }
+
+    private static Option<int> CreatePortOption(string name, string description, int defaultValue) =>
+        new(name)
+        {
+            Description = description,
+            HelpName = "N",
+            CustomParser = result =>
+                (int)(
+                    CliOptions.ParseInteger(
+                        result,
+                        name,
+                        1,
+                        name == "--n_servers" ? MaxFrontEnds : HostAndPort.MaxPort - ApiPortOffset - MaxFrontEnds
+                    ) ?? 0
+                ),
+            DefaultValueFactory = _ => defaultValue,
+        };
+}

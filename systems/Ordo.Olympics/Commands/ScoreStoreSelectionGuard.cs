@@ -1,0 +1,103 @@
+using Ordo.Client;
+using Ordo.CommandLine;
+using Ordo.Olympics.Api;
+using Ordo.Olympics.Core;
+
+namespace Ordo.Olympics.Commands;
+
+/// <summary>Ensures that the front ends and the database all use the store that holds the scores.</summary>
+/// <remarks>
+/// The two stores are independent, so a server with the wrong one would acknowledge updates that the others never see.
+/// The cluster therefore records the store, and the directory of the database's score files. A server may change the
+/// store only if it names that directory, which carries the scores over, and no server of the old store is running.
+/// </remarks>
+/// <param name="store">The value of this server's <c>--store</c>.</param>
+/// <param name="directory">The full path of its score files, or null if it has none.</param>
+internal sealed class ScoreStoreSelectionGuard(ServerRegistry registry, string store, string? directory)
+{
+    private const double ProbeTimeoutSeconds = 10;
+
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Returns when the cluster has recorded this server's store. Call it before the port opens.</summary>
+    /// <exception cref="CommandException">The system uses the other store, and switching is not safe.</exception>
+    public async Task RegisterStoreAsync(ServerTier tier, CancellationToken stop)
+    {
+        var current = await SubmitRegistryChangeAsync(new RegistryChange.SetStore(store, Expected: null), stop);
+        if (current != store)
+        {
+            await SwitchStoreAsync(current, stop);
+        }
+
+        if (tier == ServerTier.Database)
+        {
+            await SubmitRegistryChangeAsync(new RegistryChange.SetScoreDirectory(directory), stop);
+        }
+    }
+
+    /// <summary>Stops a server that missed a switch, because it was paused or unreachable at the time.</summary>
+    /// <exception cref="CommandException">The system has switched to the other store.</exception>
+    public async Task WatchForStoreSwitchAsync(CancellationToken stop)
+    {
+        while (registry.Read(state => state.Store) == store)
+        {
+            await Task.Delay(CheckInterval, stop);
+        }
+
+        var current = registry.Read(state => state.Store);
+        throw new CommandException($"The system has switched to --store {current}. Restart this server with it.");
+    }
+
+    private async Task SwitchStoreAsync(string? current, CancellationToken stop)
+    {
+        var mismatch = $"This system uses --store {current}, but this server was started with --store {store}.";
+        var recorded = registry.Read(state => state.ScoreDirectory);
+        if (directory is null || directory != recorded)
+        {
+            var steps = recorded is null
+                ? $"run it once with --store {current} --files DIR, stop all servers, and use the same --files DIR"
+                : $"stop all servers and add --files {recorded}";
+            throw new CommandException($"{mismatch} Use --store {current}. To switch and keep the scores, {steps}.");
+        }
+
+        // A server that responds may have just made the same switch. The cluster's response shows whether it has.
+        var running = await FindRunningServerAsync(stop);
+        var change = new RegistryChange.SetStore(store, Expected: running is null ? current : null);
+        if (await SubmitRegistryChangeAsync(change, stop) != store)
+        {
+            throw new CommandException(
+                $"{mismatch} Use --store {current}. To switch, first stop all servers. {running} is still running."
+            );
+        }
+    }
+
+    /// <summary>Pings the servers, because the registry still lists those that were stopped together.</summary>
+    private async Task<string?> FindRunningServerAsync(CancellationToken stop)
+    {
+        using var peerClient = new PeerClient(ProbeTimeoutSeconds);
+        var servers = registry.Read(state =>
+            state.Servers.Values.Where(server => server.Tier != ServerTier.Dispatcher).ToList()
+        );
+        var responses = await Task.WhenAll(
+            servers.Select(server => peerClient.CallAsync(server.Address, "ping", stop))
+        );
+        return servers.Where((_, index) => responses[index] is not null).FirstOrDefault()?.Address;
+    }
+
+    /// <summary>Retries until a quorum responds. Both changes are idempotent.</summary>
+    private async Task<string?> SubmitRegistryChangeAsync(RegistryChange change, CancellationToken stop)
+    {
+        while (true)
+        {
+            try
+            {
+                return await registry.SubmitChangeAsync(change).WaitAsync(stop);
+            }
+            catch (OrdoException failure) when (failure is not OrdoRejectedException)
+            {
+                StandardError.WriteLine($"Waiting for a quorum to check --store: {failure.Message}");
+                await Task.Delay(CheckInterval, stop);
+            }
+        }
+    }
+}

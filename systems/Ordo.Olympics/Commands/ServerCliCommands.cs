@@ -1,0 +1,337 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Net;
+using Microsoft.AspNetCore.Http;
+using Ordo.CommandLine;
+using Ordo.Olympics.Api;
+using Ordo.Olympics.Core;
+using Ordo.Olympics.Scores;
+using Ordo.Olympics.Web;
+using Ordo.Systems;
+using Ordo.Systems.Hosting;
+
+namespace Ordo.Olympics.Commands;
+
+/// <summary>The servers of the games: all together, or each by itself.</summary>
+internal static class ServerCliCommands
+{
+    private const string ScoresTopic = "olympics";
+
+    /// <summary><c>ordo olympics up</c>.</summary>
+    public static CliCommand CreateUpCommand() =>
+        Create(
+            "up",
+            "Starts the dispatcher, the front-ends and the database, each in a process of its own. Ctrl-C ends them.",
+            $"ordo {SystemCommand.Name} up --n_servers 4",
+            async (options, parseResult, stop) =>
+            {
+                await using var printer = new LinePrinter(parseResult.InvocationConfiguration.Output);
+                string[] arguments = [.. options.GetChildProcessArguments(parseResult)];
+                var numbers = Enumerable.Range(0, parseResult.GetValue(options.FrontEndCountOption)).ToList();
+                List<IPEndPoint> addresses =
+                [
+                    options.GetDispatcherAddress(parseResult),
+                    .. numbers.Select(number => options.GetFrontEndAddress(parseResult, number)),
+                    options.GetDatabaseAddress(parseResult),
+                ];
+                KestrelHost.EnsurePortsFree(addresses);
+                var controller = new LocalServerController([.. addresses.Select(address => $"{address}")]);
+                ServerProcessGroup? started = null;
+                await using var servers = started = new ServerProcessGroup(
+                    [
+                        [SystemCommand.Name, "dispatcher", .. arguments],
+                        .. numbers.Select(number =>
+                            (string[])[SystemCommand.Name, "frontend", $"{number}", .. arguments]
+                        ),
+                        [SystemCommand.Name, "database", .. arguments],
+                    ],
+                    (_, line) =>
+                    {
+                        printer.Print(line);
+                        controller.HandleOutputLine(line, started!);
+                    }
+                );
+                await servers.WaitUntilStartedAsync(stop);
+                printer.Print($"Scoreboard: http://{options.GetDispatcherAddress(parseResult)}/");
+                printer.Print("Press CTRL+C to exit");
+                await servers.WaitUntilStoppedAsync(stop);
+            }
+        );
+
+    /// <summary><c>ordo olympics dispatcher</c>.</summary>
+    public static CliCommand CreateDispatcherCommand() =>
+        Create(
+            "dispatcher",
+            "Leads clients to the front-ends, and draws the raffle.",
+            $"ordo {SystemCommand.Name} dispatcher",
+            (options, parseResult, stop) =>
+                OlympicsServer.RunAsync(
+                    options,
+                    parseResult,
+                    ServerTier.Dispatcher,
+                    options.GetDispatcherAddress(parseResult),
+                    number: 0,
+                    "Starting dispatcher at ",
+                    (server, serverStop) =>
+                    {
+                        var registry = server.Registry;
+                        var router = new RpcRouter(
+                            TierEndpoints.ForDispatcher(registry, async address =>
+                                await server.PeerClient.CallAsync(address, "ping", serverStop) is not null
+                            )
+                        );
+                        return Task.FromResult(
+                            new TierHandlers(
+                                context =>
+                                    context.Request.Path.Value == "/" && registry.FrontEnds is [var first, ..]
+                                        ? Results.Redirect($"http://{first.Address}/").ExecuteAsync(context)
+                                        : router.HandleAsync(context),
+                                parseResult.GetValue(options.EnableRaffleOption)
+                                    ? [token => RunRaffleAsync(server, token)]
+                                    : []
+                            )
+                        );
+                    },
+                    stop
+                )
+        );
+
+    /// <summary><c>ordo olympics frontend N</c>.</summary>
+    public static CliCommand CreateFrontEndCommand()
+    {
+        var number = CliOptions.IntegerArgument(
+            "N",
+            "Which of the front-ends.",
+            0,
+            OlympicsCliOptions.MaxFrontEnds - 1
+        );
+        var host = OlympicsCliOptions.CreateHostOption(
+            "--fes_ip",
+            "Where it listens, when that is not beside the dispatcher.",
+            defaultValue: null
+        );
+        var command = Create(
+            "frontend",
+            "Shows scores to clients, and takes those of Cacofonix.",
+            $"ordo {SystemCommand.Name} frontend 1",
+            (options, parseResult, stop) =>
+            {
+                var (frontEndId, address) = (
+                    parseResult.GetValue(number),
+                    options.GetFrontEndAddress(parseResult, parseResult.GetValue(number))
+                );
+                address.Address = parseResult.GetValue(host) ?? address.Address;
+                return OlympicsServer.RunAsync(
+                    options,
+                    parseResult,
+                    ServerTier.FrontEnd,
+                    address,
+                    frontEndId,
+                    $"Starting server {frontEndId} at ",
+                    (server, serverStop) =>
+                        CreateFrontEndHandlersAsync(options, parseResult, frontEndId, server, serverStop),
+                    stop
+                );
+            }
+        );
+        command.Add(number);
+        command.Add(host);
+        return command;
+    }
+
+    /// <summary><c>ordo olympics database</c>.</summary>
+    public static CliCommand CreateDatabaseCommand() =>
+        Create(
+            "database",
+            "Serves the database API. With --store files, it also stores the scores.",
+            $"ordo {SystemCommand.Name} database",
+            (options, parseResult, stop) =>
+                OlympicsServer.RunAsync(
+                    options,
+                    parseResult,
+                    ServerTier.Database,
+                    options.GetDatabaseAddress(parseResult),
+                    number: 0,
+                    "Starting database at ",
+                    (server, serverStop) => CreateDatabaseHandlersAsync(options, parseResult, server, serverStop),
+                    stop
+                )
+        );
+
+    private static async Task<TierHandlers> CreateDatabaseHandlersAsync(
+        OlympicsCliOptions options,
+        ParseResult parseResult,
+        OlympicsServer server,
+        CancellationToken stop
+    )
+    {
+        List<Func<CancellationToken, Task>> loops = [];
+        IScoreStore store;
+        if (options.UsesFileStore(parseResult))
+        {
+            var directory = server.RegisterForDispose(ScoreDirectory.Open(options.GetScoreDirectory(parseResult)));
+            store = new FileScoreStore(directory, TimeProvider.System);
+        }
+        else
+        {
+            var board = await server.OpenReplicaAsync<Scoreboard>(ScoresTopic, stop);
+            store = new ReplicatedScoreStore(board, pullInterval: null, TimeProvider.System);
+            if (parseResult.GetValue(options.ScoreFilesDirectoryOption) is { } path)
+            {
+                var exporter = await ScoreExporter.ImportChangedFilesAsync(
+                    server.RegisterForDispose(ScoreDirectory.Open(path)),
+                    board,
+                    stop
+                );
+                loops.Add(exporter.RunAsync);
+            }
+        }
+
+        // The endpoints of the ring are added afterward, so that an election message does not count as load.
+        var requests = new InFlightRequestCounter();
+        var scoreService = new ScoreService(store, OlympicsCliOptions.ScoreUpdateSecret, TimeProvider.System);
+        var methods = TierEndpoints
+            .ForDatabase(scoreService)
+            .ToDictionary(entry => entry.Key, entry => requests.WrapHandler(entry.Value));
+        loops.AddRange(SetUpElectionAndClockSync(options, parseResult, server, methods, () => requests.Count));
+        return new TierHandlers(new RpcRouter(methods).HandleAsync, loops);
+    }
+
+    private static async Task<TierHandlers> CreateFrontEndHandlersAsync(
+        OlympicsCliOptions options,
+        ParseResult parseResult,
+        int frontEndId,
+        OlympicsServer server,
+        CancellationToken stop
+    )
+    {
+        var registry = server.Registry;
+        IScoreStore store = options.UsesFileStore(parseResult)
+            ? server.RegisterForDispose(
+                new DatabaseClient($"{options.GetDatabaseAddress(parseResult)}", OlympicsCliOptions.ScoreUpdateSecret)
+            )
+            : new ReplicatedScoreStore(
+                await server.OpenReplicaAsync<Scoreboard>(ScoresTopic, stop),
+                parseResult.GetValue(options.ScorePullIntervalOption),
+                TimeProvider.System
+            );
+        var scoreService = new ScoreService(store, OlympicsCliOptions.ScoreUpdateSecret, TimeProvider.System);
+        var group = await server.OpenReplicaAsync<ReplicatedMulticastGroup>("olympics-multicast", stop);
+        var multicast = new MulticastLoop(
+            frontEndId,
+            registry.SelfAddress,
+            group,
+            options.OrdersRaffleByClusterLog(parseResult)
+        );
+        var pushNotifier = new PushNotifier(registry, store, () => multicast.FrontEndAddresses, server.PeerClient);
+        var methods = TierEndpoints.ForFrontEnd(scoreService, server.Clock, registry, pushNotifier, multicast);
+        new ForeignFrontEndEndpoints(group, multicast, scoreService).MapEndpoints(methods);
+        var ringLoops = SetUpElectionAndClockSync(options, parseResult, server, methods, () =>
+            registry.Read(state => state.Servers.GetValueOrDefault(registry.SelfAddress)?.ClientCount ?? 0)
+        );
+        var router = new RpcRouter(methods);
+
+        // Only the program that started all of them can end and start them; who sits before another machine may not.
+        var isLocalChildProcess =
+            IPAddress.IsLoopback(options.GetFrontEndAddress(parseResult, frontEndId).Address)
+            && parseResult.Tokens.Any(token => token.Value == ParentWatcher.ChildCommandLineArgument);
+        var scoreboardEndpoints = new ScoreboardEndpoints(
+            store,
+            registry,
+            multicast,
+            TimeProvider.System,
+            isLocalChildProcess
+                ? (action, address) => server.Print(LocalServerController.FormatCommand(action, address))
+                : null
+        );
+        return new TierHandlers(
+            context =>
+                context.WebSockets.IsWebSocketRequest
+                    ? multicast.AcceptWebSocketLinkAsync(context)
+                    : (scoreboardEndpoints.FindHandler(context.Request) ?? router.HandleAsync)(context),
+            [.. ringLoops, multicast.RunAsync, multicast.ReportRequestCountsToClusterAsync, pushNotifier.RunAsync]
+        );
+    }
+
+    /// <summary>Adds the endpoints of election and clock synchronization, and returns their enabled loops.</summary>
+    private static List<Func<CancellationToken, Task>> SetUpElectionAndClockSync(
+        OlympicsCliOptions options,
+        ParseResult parseResult,
+        OlympicsServer server,
+        Dictionary<(string, int), RpcHandler> methods,
+        Func<int> load
+    )
+    {
+        var ring = new ElectionRingMember(
+            server.Registry,
+            options.GetElectionAndClockSettings(parseResult),
+            load,
+            server.Clock,
+            server.PeerClient,
+            server.Print
+        );
+        ring.MapEndpoints(methods);
+        List<Func<CancellationToken, Task>> loops = [ring.ForwardElectionMessagesAsync];
+        if (parseResult.GetValue(options.EnableElectionsOption))
+        {
+            loops.Add(ring.RunPeriodicElectionsAsync);
+        }
+
+        if (parseResult.GetValue(options.EnableClockSyncOption))
+        {
+            loops.Add(ring.SynchronizeClocksAsync);
+        }
+
+        return loops;
+    }
+
+    private static CliCommand Create(
+        string name,
+        string description,
+        string example,
+        Func<OlympicsCliOptions, ParseResult, CancellationToken, Task> run
+    )
+    {
+        var options = new OlympicsCliOptions();
+        var command = new CliCommand(name, description, example);
+        options.AddTo(command);
+        command.SetServerAction(
+            (parseResult, stop) =>
+            {
+                options.Validate(parseResult);
+                return run(options, parseResult, stop);
+            }
+        );
+        return command;
+    }
+
+    /// <summary>
+    /// Draws a winner every few seconds from the list of any front-end: all have the same. One dispatcher does.
+    /// </summary>
+    private static async Task RunRaffleAsync(OlympicsServer server, CancellationToken stop)
+    {
+        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(5));
+        while (await timer.WaitForNextTickAsync(stop))
+        {
+            var frontEnds = server.Registry.FrontEnds;
+            if (
+                frontEnds.Count == 0
+                || server.Registry.Read(state => state.ActiveDispatcher) != server.Registry.SelfAddress
+            )
+            {
+                continue;
+            }
+
+            var frontEnd = frontEnds[Random.Shared.Next(frontEnds.Count)].Address;
+            var fraction = Random.Shared.NextDouble().ToString(CultureInfo.InvariantCulture);
+            var response = await server.PeerClient.CallAsync(frontEnd, $"chooseRaffleWinner/{fraction}", stop);
+            if (response?["winner"] is { } winner)
+            {
+                server.Print($"Winner of Raffle is {winner}");
+                await Task.WhenAll(
+                    frontEnds.Select(target => server.PeerClient.CallAsync(target.Address, "clearReqQueue", stop))
+                );
+            }
+        }
+    }
+}

@@ -1,0 +1,190 @@
+using System.Buffers.Text;
+using System.Globalization;
+using System.Text;
+using System.Text.Unicode;
+
+namespace Ordo.Transfer.Core.Classic;
+
+/// <summary>
+/// Reads and writes the datagrams of the classic protocol: fields with <c> | </c> between.
+/// </summary>
+/// <remarks>
+/// What is not exactly such a datagram is none; nothing that comes from the network makes this code throw.
+/// </remarks>
+internal static class StopAndWaitCodec
+{
+    /// <summary>
+    /// The largest sequence number or size that is read: above every file, and adding to it never overflows.
+    /// </summary>
+    public const long MaxNumericFieldValue = 1_000_000_000_000_000_000;
+
+    /// <summary>
+    /// The longest datagram that is no data: a start with the longest name and two of the longest numbers.
+    /// </summary>
+    public const int MaxStartMessageSize = 512;
+
+    /// <summary>The longest acknowledgement: two of the longest numbers.</summary>
+    public const int MaxAckSize = 64;
+
+    private static readonly UTF8Encoding StrictUtf8 = new(
+        encoderShouldEmitUTF8Identifier: false,
+        throwOnInvalidBytes: true
+    );
+
+    private static ReadOnlySpan<byte> Delimiter => " | "u8;
+
+    /// <summary>
+    /// Reads a start: type and number from the left, the size from the right, so that a name may hold the delimiter.
+    /// </summary>
+    public static bool TryReadStartMessage(ReadOnlySpan<byte> datagram, out StopAndWaitStartMessage start)
+    {
+        start = null!;
+        if (!TryReadHeader(datagram, (byte)'s', out var sequence, out var rest))
+        {
+            return false;
+        }
+
+        var delimiterIndex = rest.LastIndexOf(Delimiter);
+        if (
+            delimiterIndex < 0
+            || !TryReadNumber(rest[(delimiterIndex + Delimiter.Length)..], out var size, out var supportsFastMode)
+            || !Utf8.IsValid(rest[..delimiterIndex])
+        )
+        {
+            return false;
+        }
+
+        start = new StopAndWaitStartMessage(
+            sequence,
+            StrictUtf8.GetString(rest[..delimiterIndex]),
+            size,
+            supportsFastMode
+        );
+        return true;
+    }
+
+    /// <summary>
+    /// Reads a data message, cut at the first two delimiters only: the bytes of the file may hold more.
+    /// </summary>
+    public static bool TryReadData(ReadOnlySpan<byte> datagram, out long sequence, out ReadOnlySpan<byte> bytes) =>
+        TryReadHeader(datagram, (byte)'d', out sequence, out bytes);
+
+    public static bool TryReadAck(ReadOnlySpan<byte> datagram, out StopAndWaitAck ack)
+    {
+        ack = default;
+        if (!TrySkipMessageType(ref datagram, (byte)'a'))
+        {
+            return false;
+        }
+
+        var delimiterIndex = datagram.IndexOf(Delimiter);
+        if (delimiterIndex < 0)
+        {
+            var isDataAck = TryReadNumber(datagram, out var expected, out _);
+            ack = new StopAndWaitAck(expected, null, false);
+            return isDataAck;
+        }
+
+        if (
+            !TryReadNumber(datagram[..delimiterIndex], out var nextSequence, out _)
+            || !TryReadNumber(datagram[(delimiterIndex + Delimiter.Length)..], out var size, out var supportsFastMode)
+        )
+        {
+            return false;
+        }
+
+        ack = new StopAndWaitAck(nextSequence, size, supportsFastMode);
+        return true;
+    }
+
+    /// <summary>Writes a start.</summary>
+    /// <param name="destination">At least <see cref="MaxStartMessageSize"/> bytes.</param>
+    /// <param name="start">
+    /// The start; its name has at most <see cref="MaxStartMessageSize"/> - <see cref="MaxAckSize"/> bytes.
+    /// </param>
+    /// <returns>How many bytes it has.</returns>
+    public static int WriteStartMessage(Span<byte> destination, StopAndWaitStartMessage start)
+    {
+        var prefix = start.SupportsFastMode ? "0" : "";
+        Utf8.TryWrite(
+            destination,
+            CultureInfo.InvariantCulture,
+            $"s | {start.SequenceNumber} | {start.FileName} | {prefix}{start.FileSize}",
+            out var length
+        );
+        return length;
+    }
+
+    /// <summary>Writes what stands before the bytes of a data message.</summary>
+    public static int WriteDataHeader(Span<byte> destination, long sequence)
+    {
+        Utf8.TryWrite(destination, CultureInfo.InvariantCulture, $"d | {sequence} | ", out var length);
+        return length;
+    }
+
+    public static int WriteStartAck(Span<byte> destination, long nextSequence, int bufferSize, bool supportsFastMode)
+    {
+        var prefix = supportsFastMode ? "0" : "";
+        Utf8.TryWrite(
+            destination,
+            CultureInfo.InvariantCulture,
+            $"a | {nextSequence} | {prefix}{bufferSize}",
+            out var length
+        );
+        return length;
+    }
+
+    /// <summary>Writes the acknowledgement of a data message.</summary>
+    public static int WriteDataAck(Span<byte> destination, long nextSequence)
+    {
+        Utf8.TryWrite(destination, CultureInfo.InvariantCulture, $"a | {nextSequence}", out var length);
+        return length;
+    }
+
+    private static bool TryReadHeader(
+        ReadOnlySpan<byte> datagram,
+        byte type,
+        out long sequence,
+        out ReadOnlySpan<byte> rest
+    )
+    {
+        rest = default;
+        sequence = 0;
+        if (!TrySkipMessageType(ref datagram, type))
+        {
+            return false;
+        }
+
+        var delimiterIndex = datagram.IndexOf(Delimiter);
+        if (delimiterIndex < 0 || !TryReadNumber(datagram[..delimiterIndex], out sequence, out _))
+        {
+            return false;
+        }
+
+        rest = datagram[(delimiterIndex + Delimiter.Length)..];
+        return true;
+    }
+
+    /// <summary>Passes over the type and the delimiter behind it.</summary>
+    private static bool TrySkipMessageType(ref ReadOnlySpan<byte> datagram, byte type)
+    {
+        if (datagram.IsEmpty || datagram[0] != type || !datagram[1..].StartsWith(Delimiter))
+        {
+            return false;
+        }
+
+        datagram = datagram[(1 + Delimiter.Length)..];
+        return true;
+    }
+
+    /// <summary>Reads a number of decimal digits and nothing else.</summary>
+    private static bool TryReadNumber(ReadOnlySpan<byte> text, out long number, out bool hasLeadingZero)
+    {
+        hasLeadingZero = text is [(byte)'0', _] or [(byte)'0', not (byte)'0', ..];
+        number = 0;
+        return !text.ContainsAnyExceptInRange((byte)'0', (byte)'9')
+            && Utf8Parser.TryParse(text, out number, out var bytesConsumed)
+            && bytesConsumed == text.Length
+            && number <= MaxNumericFieldValue;
+    }
+}

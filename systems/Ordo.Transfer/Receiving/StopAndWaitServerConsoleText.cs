@@ -1,0 +1,39 @@
+using System.Globalization;
+using Ordo.Primitives;
+using Ordo.Transfer.Core;
+using Ordo.Transfer.Udp;
+
+namespace Ordo.Transfer.Receiving;
+
+/// <summary>
+/// What the published server prints, letter by letter: people and scripts look for these lines.
+/// </summary>
+internal static class StopAndWaitServerConsoleText
+{
+    /// <summary>It listens.</summary>
+    public const string Ready = "Server is ready to recieve messages";
+
+    /// <summary>A message came again.</summary>
+    public const string DuplicateReceived = "Received duplicate";
+
+    /// <summary>A file is there.</summary>
+    public const string DownloadComplete =
+        "File download complete=========================================================";
+
+    public static string FormatStarted(Peer from) =>
+        $"starting message was recieved from client: {FormatAddress(from)}";
+
+    public static string FormatFileName(string name) => $"File name is: {LineSanitizer.Sanitize(name)}";
+
+    public static string FormatTotalSize(long size) =>
+        string.Create(CultureInfo.InvariantCulture, $" Total size is: {size}");
+
+    public static string FormatProgress(long received, long size) =>
+        string.Create(CultureInfo.InvariantCulture, $"Size of the data sent until now: {received}, file_size = {size}");
+
+    public static string FormatTimedOut(Peer from) =>
+        $"Client was inactive for 3s, the session will be deleted {FormatAddress(from)}";
+
+    private static string FormatAddress(Peer peer) =>
+        string.Create(CultureInfo.InvariantCulture, $"('{peer.FormatAddress()}', {peer.Port})");
+}

@@ -1,0 +1,41 @@
+using System.Text.Json;
+
+namespace Ordo.Architecture.Tests.Purity;
+
+/// <summary>The client library brings no server into its users' programs.</summary>
+public sealed class ClientDependencyTests
+{
+    [Theory]
+    [InlineData("Ordo.Client")]
+    [InlineData("Ordo.Protocol")]
+    public void Client_does_not_depend_on_AspNetCore(string project)
+    {
+        // The file is written by the build for exactly this look (src/Ordo.Client/Ordo.Client.csproj): a library has
+        // none of its own.
+        Assert.Equal(["Microsoft.NETCore.App"], GetFrameworkReferences("Ordo.Client"));
+        var assemblies = ExternalReferences.FromProject(project).AssemblyNames;
+        Assert.NotEmpty(assemblies);
+        Assert.DoesNotContain(assemblies, name => name.StartsWith("Microsoft.AspNetCore", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Detects_an_AspNetCore_framework_reference() =>
+        Assert.Contains("Microsoft.AspNetCore.App", GetFrameworkReferences("Ordo.Architecture.Tests"));
+
+    private static string[] GetFrameworkReferences(string project)
+    {
+        var folder = Path.GetDirectoryName(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar))!;
+        var file = Path.Combine(
+            folder,
+            "..",
+            project,
+            Path.GetFileName(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar)),
+            $"{project}.runtimeconfig.json"
+        );
+        using var json = JsonDocument.Parse(File.ReadAllText(file));
+        var options = json.RootElement.GetProperty("runtimeOptions");
+        return options.TryGetProperty("frameworks", out var frameworks)
+            ? [.. frameworks.EnumerateArray().Select(framework => framework.GetProperty("name").GetString()!)]
+            : [options.GetProperty("framework").GetProperty("name").GetString()!];
+    }
+}

@@ -1,0 +1,97 @@
+using System.Collections;
+using System.Diagnostics;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using Ordo.Architecture.Tests.Layout;
+using Ordo.Architecture.Tests.Scripts;
+
+namespace Ordo.Architecture.Tests.Systems;
+
+/// <summary>
+/// A system is whole in its own folders: it shows the executable one class, and nobody else knows of it.
+/// </summary>
+[Collection(ScriptSandbox.TestCollectionName)]
+public sealed class ReferenceSystemIsolationTests
+{
+    [Fact]
+    public void System_exports_only_its_command_class()
+    {
+        Assert.All(ProjectFile.ReferenceSystemProjects, system =>
+            Assert.Equal(
+                [$"{system.Name}.SystemCommand"],
+                ProjectAssembly.Load(system.Name).GetExportedTypes().Select(type => type.FullName)
+            )
+        );
+    }
+
+    [Fact]
+    public void System_internals_are_visible_only_to_its_own_projects()
+    {
+        Assert.All(ProjectFile.ReferenceSystemProjects, system =>
+            Assert.All(
+                ProjectAssembly
+                    .Load(system.Name)
+                    .GetCustomAttributes(typeof(InternalsVisibleToAttribute), inherit: false)
+                    .Cast<InternalsVisibleToAttribute>(),
+                friend => Assert.StartsWith($"{system.Name}.", friend.AssemblyName, StringComparison.Ordinal)
+            )
+        );
+    }
+
+    [Fact]
+    public void CLI_lists_every_system_command_without_loading_the_system()
+    {
+        var listed = GetRegisteredCommands().ToList();
+        Assert.Equal(
+            ProjectFile.ReferenceSystemProjects.Select(GetCommandName).Order(StringComparer.Ordinal),
+            listed.Select(command => command.Name).Order(StringComparer.Ordinal)
+        );
+        Assert.All(listed, command => Assert.Equal("ordo", command.Create.Method.Module.Assembly.GetName().Name));
+        Assert.Equal(listed.Count, listed.DistinctBy(command => command.Name).Count());
+    }
+
+    [Fact]
+    public async Task CLI_references_no_system_when_systems_are_disabled()
+    {
+        var startInfo = new ProcessStartInfo(
+            "dotnet",
+            [
+                "msbuild",
+                Repository.GetFullPath("src/Ordo.Cli/Ordo.Cli.csproj"),
+                "-p:Systems=false",
+                "-getItem:ProjectReference",
+            ]
+        )
+        {
+            UseShellExecute = false,
+            RedirectStandardOutput = true,
+        };
+        using var process = Process.Start(startInfo)!;
+        var references = await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
+        await process.WaitForExitAsync(TestContext.Current.CancellationToken);
+        Assert.Contains("Ordo.Server.csproj", references, StringComparison.Ordinal);
+        Assert.DoesNotContain(ProjectFile.ReferenceSystemProjects, system =>
+            references.Contains($"{system.Name}.csproj", StringComparison.Ordinal)
+        );
+    }
+
+    private static string GetCommandName(ProjectFile system) =>
+        (string)
+            ProjectAssembly
+                .Load(system.Name)
+                .GetType($"{system.Name}.SystemCommand", throwOnError: true)!
+                .GetField("Name")!
+                .GetRawConstantValue()!;
+
+    /// <summary>What the build of the executable wrote, as (Name, Create).</summary>
+    private static IEnumerable<(string Name, Delegate Create)> GetRegisteredCommands()
+    {
+        var field = ProjectAssembly
+            .Load("ordo")
+            .GetType("Ordo.Cli.SystemCommands", throwOnError: true)!
+            .GetField("All", BindingFlags.Static | BindingFlags.NonPublic)!;
+        return ((IEnumerable)field.GetValue(null)!)
+            .Cast<ITuple>()
+            .Select(command => ((string)command[0]!, (Delegate)command[1]!));
+    }
+}

@@ -1,0 +1,50 @@
+using System.Globalization;
+using Ordo.Primitives;
+
+namespace Ordo.Raft.Tests.Traces;
+
+/// <summary>
+/// The settings of <c>members</c>, written as <c>name=value</c>. Election time-outs are not random, so that a script
+/// says who campaigns.
+/// </summary>
+internal static class RaftOptionsParser
+{
+    public static RaftOptions Parse(MemberId self, MemberId[] voters, Dictionary<string, string> settings)
+    {
+        var options = new RaftOptions
+        {
+            Self = self,
+            Voters = voters,
+            ElectionTimeoutMin = TimeSpan.FromMilliseconds(300),
+            ElectionTimeoutMax = TimeSpan.FromMilliseconds(300),
+            HeartbeatInterval = TimeSpan.FromMilliseconds(50),
+        };
+        foreach (var (name, value) in settings)
+        {
+            options = ApplySetting(options, name, value);
+        }
+
+        return options;
+    }
+
+    private static RaftOptions ApplySetting(RaftOptions options, string name, string value) =>
+        name switch
+        {
+            "pre-vote" => options with { PreVote = value == "on" },
+            "check-quorum" => options with { CheckQuorum = value == "on" },
+            "hints" => options with { UseConflictHints = value == "on" },
+            "allow-log-loss" => options with { AllowFollowerLogLoss = value == "on" },
+            "election-stagger" => options with { FastElectionStagger = TimeSpan.FromMilliseconds(ParseNumber(value)) },
+            "append-bytes" => options with { MaxAppendBytes = ParseNumber(value) },
+            "window" => options with { MaxInflightAppends = ParseNumber(value) },
+            "persist-bytes" => options with { MaxPersistBatchBytes = ParseNumber(value) },
+            "uncommitted-bytes" => options with { MaxUncommittedBytes = ParseNumber(value) },
+            "chunk" => options with { SnapshotChunkBytes = ParseNumber(value), MaxInflightSnapshotChunks = 1 },
+            "chunks" => options with { MaxInflightSnapshotChunks = ParseNumber(value) },
+            "max-applied" => options with { MaxAppliedEntriesPerStep = ParseNumber(value) },
+            "election-max" => options with { ElectionTimeoutMax = TimeSpan.FromMilliseconds(ParseNumber(value)) },
+            _ => throw new ArgumentException($"No setting `{name}`.", nameof(name)),
+        };
+
+    private static int ParseNumber(string value) => int.Parse(value, CultureInfo.InvariantCulture);
+}

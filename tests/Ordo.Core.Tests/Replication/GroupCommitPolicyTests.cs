@@ -1,0 +1,265 @@
+using Ordo.Primitives;
+
+namespace Ordo.Replication.Tests;
+
+/// <summary>Who waits for whom at the leader: a model of callers with exact times, and no clock.</summary>
+public class GroupCommitPolicyTests
+{
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(7)]
+    public void Commands_are_not_delayed_with_few_clients(int clientCount)
+    {
+        var model = new LoadModel(commitLatencyUs: 500);
+        model.AddClosedLoopClients(clientCount, resubmitDelayUs: 300);
+
+        model.RunFor(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(0, model.MaxDelayUs);
+    }
+
+    [Theory]
+    [InlineData(16)]
+    [InlineData(64)]
+    [InlineData(256)]
+    public void Closed_loop_clients_share_one_batch(int clientCount)
+    {
+        var model = new LoadModel(commitLatencyUs: 500);
+        model.AddClosedLoopClients(clientCount, resubmitDelayUs: 400, jitterUs: 150);
+        model.RunFor(TimeSpan.FromSeconds(0.1));
+
+        model.ResetStatistics();
+        model.RunFor(TimeSpan.FromSeconds(1));
+
+        Assert.True(model.MeanBatchSize >= 0.8 * clientCount, $"{model.MeanBatchSize:F1} of {clientCount} in a group.");
+    }
+
+    [Fact]
+    public void Batch_size_adapts_when_more_clients_arrive()
+    {
+        var model = new LoadModel(commitLatencyUs: 500);
+        model.AddClosedLoopClients(16, resubmitDelayUs: 400, jitterUs: 150);
+        model.RunFor(TimeSpan.FromSeconds(1));
+
+        model.AddClosedLoopClients(112, resubmitDelayUs: 400, jitterUs: 150);
+        model.RunFor(TimeSpan.FromSeconds(0.5));
+        model.ResetStatistics();
+        model.RunFor(TimeSpan.FromSeconds(1));
+
+        Assert.True(model.MeanBatchSize >= 0.8 * 128, $"{model.MeanBatchSize:F1} of 128 in a group.");
+    }
+
+    [Fact]
+    public void Open_loop_clients_are_barely_delayed()
+    {
+        var model = new LoadModel(commitLatencyUs: 500);
+        model.AddOpenLoopArrivals(meanIntervalUs: 20, TimeSpan.FromSeconds(5));
+
+        model.RunFor(TimeSpan.FromSeconds(5));
+
+        Assert.True(model.MeanDelayUs <= 10, $"Held for {model.MeanDelayUs:F1} us in the mean.");
+        Assert.True(
+            model.MaxDelayUs <= GroupCommitPolicy.MaxDelay.TotalMicroseconds,
+            $"Held for {model.MaxDelayUs} us."
+        );
+    }
+
+    [Theory]
+    [InlineData(500, 300, 20_000)]
+    [InlineData(500, 300, 1_200)]
+    [InlineData(20_000, 300, 300)]
+    [InlineData(5_000, 300, 9_000)]
+    public void Batching_preserves_throughput_with_high_or_uneven_latency(
+        long commitLatencyUs,
+        long nearDelayUs,
+        long farDelayUs
+    )
+    {
+        double CountCommands(bool useGroupCommit)
+        {
+            var model = new LoadModel(commitLatencyUs, useGroupCommit);
+            model.AddClosedLoopClients(32, nearDelayUs, jitterUs: 50);
+            model.AddClosedLoopClients(32, farDelayUs, jitterUs: 50);
+            model.RunFor(TimeSpan.FromSeconds(10));
+            return model.CommandCount;
+        }
+
+        var (withGroupCommit, withoutGroupCommit) = (
+            CountCommands(useGroupCommit: true),
+            CountCommands(useGroupCommit: false)
+        );
+        Assert.True(
+            withGroupCommit >= 0.9 * withoutGroupCommit,
+            $"{withGroupCommit} ids instead of {withoutGroupCommit}."
+        );
+    }
+
+    [Fact]
+    public void Delay_is_at_most_three_commit_latencies_after_the_load_drops()
+    {
+        var model = new LoadModel(commitLatencyUs: 500);
+        model.AddClosedLoopClients(64, resubmitDelayUs: 400, jitterUs: 150);
+        model.RunFor(TimeSpan.FromSeconds(1));
+
+        model.StopClients();
+        model.ResetStatistics();
+        model.AddClosedLoopClients(3, resubmitDelayUs: 300);
+        model.RunFor(TimeSpan.FromSeconds(1));
+
+        Assert.InRange(model.MaxDelayUs, 1, 1_500);
+        Assert.True(model.DelayedCommandCount <= 20, $"{model.DelayedCommandCount} commands were held.");
+    }
+
+    /// <summary>
+    /// Callers, a leader and flights that all take their times exactly; what happens at one time happens in one turn.
+    /// </summary>
+    private sealed class LoadModel(long commitLatencyUs, bool useGroupCommit = true)
+    {
+        private readonly GroupCommitPolicy _groupCommitPolicy = new(default);
+        private readonly SortedDictionary<long, List<LoadEvent>> _eventsByTime = [];
+        private readonly List<(long ArrivedAt, Client? Client)> _queuedCommands = [];
+        private ulong _randomState = 1;
+        private long _nowUs;
+        private long _inFlightCount;
+        private long _batchCount;
+        private double _totalDelayUs;
+
+        private sealed record Client(long ResubmitDelayUs, long JitterUs)
+        {
+            public bool IsStopped { get; set; }
+        }
+
+        private readonly List<Client> _clients = [];
+
+        private sealed record LoadEvent(Client? ArrivingClient, IReadOnlyList<Client?>? CompletedClients);
+
+        public double MeanBatchSize => (double)CommandCount / _batchCount;
+
+        public double MeanDelayUs => _totalDelayUs / CommandCount;
+
+        public long MaxDelayUs { get; private set; }
+
+        public long DelayedCommandCount { get; private set; }
+
+        public long CommandCount { get; private set; }
+
+        public void AddClosedLoopClients(int clientCount, long resubmitDelayUs, long jitterUs = 0)
+        {
+            for (var i = 0; i < clientCount; i++)
+            {
+                var client = new Client(resubmitDelayUs, jitterUs);
+                _clients.Add(client);
+                Schedule(_nowUs + 1 + (17 * i), new LoadEvent(client, null));
+            }
+        }
+
+        public void AddOpenLoopArrivals(long meanIntervalUs, TimeSpan duration)
+        {
+            for (
+                var timeUs = _nowUs;
+                timeUs < _nowUs + duration.TotalMicroseconds;
+                timeUs += 1 + NextRandom(2 * meanIntervalUs)
+            )
+            {
+                Schedule(timeUs, new LoadEvent(null, []));
+                _eventsByTime[timeUs].Add(new LoadEvent(new Client(-1, 0), null));
+            }
+        }
+
+        public void StopClients() => _clients.ForEach(client => client.IsStopped = true);
+
+        public void ResetStatistics() =>
+            (_batchCount, CommandCount, _totalDelayUs, MaxDelayUs, DelayedCommandCount) = (0, 0, 0, 0, 0);
+
+        public void RunFor(TimeSpan duration)
+        {
+            var end = _nowUs + (long)duration.TotalMicroseconds;
+            while (true)
+            {
+                var next = _eventsByTime.Count == 0 ? long.MaxValue : _eventsByTime.First().Key;
+                next = useGroupCommit ? Math.Min(next, _groupCommitPolicy.BatchDeadline.Microseconds) : next;
+                if (next > end)
+                {
+                    _nowUs = end;
+                    return;
+                }
+
+                _nowUs = Math.Max(_nowUs, next);
+                if (_eventsByTime.Remove(_nowUs, out var events))
+                {
+                    events.ForEach(HandleEvent);
+                }
+
+                SendBatchIfReady();
+            }
+        }
+
+        private void HandleEvent(LoadEvent loadEvent)
+        {
+            if (loadEvent.ArrivingClient is { IsStopped: false } client)
+            {
+                _queuedCommands.Add((_nowUs, client));
+            }
+
+            foreach (var completed in loadEvent.CompletedClients ?? [])
+            {
+                _inFlightCount--;
+                if (completed is { ResubmitDelayUs: >= 0, IsStopped: false })
+                {
+                    Schedule(
+                        _nowUs + completed.ResubmitDelayUs + NextRandom(completed.JitterUs),
+                        new LoadEvent(completed, null)
+                    );
+                }
+            }
+        }
+
+        private void SendBatchIfReady()
+        {
+            if (
+                (
+                    useGroupCommit
+                    && _groupCommitPolicy.ShouldWait(new Instant(_nowUs), _inFlightCount, _queuedCommands.Count)
+                )
+                || _queuedCommands.Count == 0
+            )
+            {
+                return;
+            }
+
+            foreach (var (arrivedAt, _) in _queuedCommands)
+            {
+                _totalDelayUs += _nowUs - arrivedAt;
+                DelayedCommandCount += _nowUs > arrivedAt ? 1 : 0;
+                MaxDelayUs = Math.Max(MaxDelayUs, _nowUs - arrivedAt);
+            }
+
+            _batchCount++;
+            CommandCount += _queuedCommands.Count;
+            _inFlightCount += _queuedCommands.Count;
+            Schedule(
+                _nowUs + commitLatencyUs,
+                new LoadEvent(null, [.. _queuedCommands.Select(queued => queued.Client)])
+            );
+            _queuedCommands.Clear();
+        }
+
+        private void Schedule(long timeUs, LoadEvent loadEvent)
+        {
+            if (!_eventsByTime.TryGetValue(timeUs, out var list))
+            {
+                _eventsByTime[timeUs] = list = [];
+            }
+
+            list.Add(loadEvent);
+        }
+
+        /// <summary>The same numbers in every run.</summary>
+        private long NextRandom(long maxExclusive)
+        {
+            _randomState = (_randomState * 6364136223846793005) + 1442695040888963407;
+            return maxExclusive == 0 ? 0 : (long)((_randomState >> 33) % (ulong)maxExclusive);
+        }
+    }
+}

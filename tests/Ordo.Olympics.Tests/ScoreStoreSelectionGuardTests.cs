@@ -1,0 +1,80 @@
+using Ordo.Client;
+using Ordo.CommandLine;
+using Ordo.Olympics.Api;
+using Ordo.Olympics.Commands;
+using Ordo.Olympics.Core;
+using Ordo.Testing;
+
+namespace Ordo.Olympics.Tests;
+
+/// <summary>Tests which store a server may use after the servers of an earlier run have stopped.</summary>
+public sealed class ScoreStoreSelectionGuardTests : IAsyncLifetime
+{
+    private OrdoTestMember _member = null!;
+    private IReplica<ReplicatedServerRegistry> _registryReplica = null!;
+    private ServerRegistry _registry = null!;
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
+    {
+        _member = await OrdoTestMember.StartAsync();
+        _registryReplica = await _member.Client.GetTopic("olympics-servers").JoinAsync<ReplicatedServerRegistry>();
+        var stopped = new ServerEntry(
+            $"127.0.0.1:{FreePorts.AllocateTcp()}",
+            ServerTier.Database,
+            Incarnation: 1,
+            ClockOffset: 0
+        );
+        await _registryReplica.SubmitAsync(new RegistryChange.Heartbeat(stopped));
+        _registry = new ServerRegistry(_registryReplica, stopped);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _registryReplica.DisposeAsync();
+        await _member.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData("files", "/a", "replicated", null, "add --files /a")]
+    [InlineData("files", "/a", "replicated", "/b", "add --files /a")]
+    [InlineData("replicated", null, "files", "/a", "run it once with --store replicated --files DIR")]
+    public async Task Store_switch_that_would_lose_the_scores_is_rejected(
+        string oldStore,
+        string? oldDirectory,
+        string newStore,
+        string? newDirectory,
+        string advice
+    )
+    {
+        await RegisterStoreAsync(oldStore, oldDirectory);
+
+        var error = await Assert.ThrowsAsync<CommandException>(() => RegisterStoreAsync(newStore, newDirectory));
+
+        Assert.Contains(advice, error.Message, StringComparison.Ordinal);
+        Assert.Equal((oldStore, oldDirectory), _registry.Read(state => (state.Store, state.ScoreDirectory)));
+    }
+
+    [Fact]
+    public async Task A_switch_with_the_same_directory_succeeds_and_stops_a_server_that_missed_it()
+    {
+        var oldGuard = await RegisterStoreAsync("replicated", "/a");
+        var watching = oldGuard.WatchForStoreSwitchAsync(Cancellation);
+        Assert.False(watching.IsCompleted);
+
+        await RegisterStoreAsync("files", "/a");
+
+        var error = await Assert.ThrowsAsync<CommandException>(() =>
+            watching.WaitAsync(Eventually.DefaultTimeout, Cancellation)
+        );
+        Assert.Contains("switched to --store files", error.Message, StringComparison.Ordinal);
+    }
+
+    private async Task<ScoreStoreSelectionGuard> RegisterStoreAsync(string store, string? directory)
+    {
+        var guard = new ScoreStoreSelectionGuard(_registry, store, directory);
+        await guard.RegisterStoreAsync(ServerTier.Database, Cancellation);
+        return guard;
+    }
+}

@@ -1,0 +1,135 @@
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.Replication;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Backends.Etcd.Tests;
+
+/// <summary>
+/// What the simulator's worlds do not bring about: copies of a member, and strangers below the prefix.
+/// </summary>
+public sealed class EtcdLeaderAdapterTests
+{
+    private const ulong DefaultIncarnation = 5;
+
+    private static readonly MemberId LocalMemberId = new(1);
+    private static readonly Instant Now = new(1);
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void Cloned_process_stops_on_a_batch_written_by_the_original(int commandsInFlight)
+    {
+        var (original, copy) = (CreateLeaderAdapter(), CreateLeaderAdapter());
+        var first = CreateStoredBatch(original, "invoices", commands: 2);
+        if (commandsInFlight > 0)
+        {
+            Assert.NotEqual(first.Name, CreateStoredBatch(copy, "orders", commandsInFlight).Name); // So neither overwrites the other.
+        }
+
+        Assert.Contains(
+            "Another process orders as member 1",
+            Assert.Throws<MemberInvariantException>(() => copy.AppendBatches([first], Now)).Message,
+            StringComparison.Ordinal
+        );
+        Assert.Empty(copy.Outbox);
+        original.AppendBatches([first], Now);
+        Assert.Equal(2, Assert.IsType<AppendRequest>(Assert.Single(original.Outbox)).Entries.Length);
+    }
+
+    [Fact]
+    public void Newer_incarnation_stops_the_older_one_but_not_vice_versa()
+    {
+        var (earlier, later) = (CreateLeaderAdapter(), CreateLeaderAdapter(DefaultIncarnation + 1));
+        later.AppendBatches([CreateStoredBatch(earlier, "invoices", commands: 1)], Now);
+        Assert.Throws<MemberInvariantException>(() =>
+            earlier.AppendBatches([CreateStoredBatch(later, "invoices", commands: 1, DefaultIncarnation + 1)], Now)
+        );
+    }
+
+    [Fact]
+    public void Rejects_a_batch_whose_value_was_modified()
+    {
+        var leader = CreateLeaderAdapter();
+        var changed = CreateStoredBatch(leader, "invoices", commands: 1) with
+        {
+            Value = CreateStoredBatch(CreateLeaderAdapter(), "orders", commands: 1).Value,
+        };
+        Assert.Contains(
+            "was not written by this version of Ordo",
+            Assert.Throws<MemberInvariantException>(() => leader.AppendBatches([changed], Now)).Message,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public void Reports_a_member_as_lagging_until_it_acknowledges_the_backlog()
+    {
+        var leader = CreateLeaderAdapter(DefaultIncarnation + 1);
+        for (var revision = 10; revision < 13; revision++)
+        {
+            Assert.False(leader.IsMemberLagging);
+            leader.AppendBatches(
+                [
+                    CreateStoredBatch(CreateLeaderAdapter(), "invoices", commands: 30_000) with
+                    {
+                        CreateRevision = revision,
+                    },
+                ],
+                Now
+            );
+        }
+
+        Assert.True(leader.IsMemberLagging);
+        leader.ReceiveFromMember(new AppendAccepted(new(1), ((AppendRequest)leader.Outbox[0]).LeaderCommit));
+        Assert.False(leader.IsMemberLagging);
+    }
+
+    private static EtcdLeaderAdapter CreateLeaderAdapter(ulong incarnation = DefaultIncarnation)
+    {
+        var leader = new EtcdLeaderAdapter(
+            LocalMemberId,
+            new RecoveredState(
+                RaftRecoveredState.Empty,
+                new OrdoState(),
+                new IncarnationRecord(incarnation, RecordNumber: 1),
+                MemberMetadata.Empty
+            )
+        );
+        leader.ClusterClock.Observe(1000, Now, Now);
+        return leader;
+    }
+
+    /// <summary>The first batch of a start, as etcd holds it.</summary>
+    private static EtcdKeyValue CreateStoredBatch(
+        EtcdLeaderAdapter leader,
+        string sequence,
+        int commands,
+        ulong incarnation = DefaultIncarnation
+    )
+    {
+        leader.ReceiveFromMember(
+            new ForwardedCommands(
+                incarnation,
+                FirstCommandNumber: 1,
+                [.. Enumerable.Range(1, commands).Select(EncodeCommand)]
+            )
+        );
+        var (name, value) = leader.DequeueBatch(Now)!.Value;
+        return new EtcdKeyValue(name, CreateRevision: 10, ModRevision: 10, value);
+
+        ReadOnlyMemory<byte> EncodeCommand(int number)
+        {
+            var writer = new ByteWriter();
+            CommandCodec.Encode(
+                writer,
+                new Origin(LocalMemberId, incarnation, (ulong)number),
+                timeMs: 0,
+                sessionRequestId: null,
+                new NextIdsCommand(sequence)
+            );
+            return writer.WrittenMemory;
+        }
+    }
+}

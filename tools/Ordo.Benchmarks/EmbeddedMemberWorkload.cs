@@ -1,0 +1,70 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Ordo.Cli.Bench;
+using Ordo.Client;
+using Ordo.CommandLine;
+using Ordo.Server;
+using Ordo.Server.Embedded;
+
+namespace Ordo.Benchmarks;
+
+/// <summary>
+/// A member inside this process, as <c>AddOrdoMember()</c> hosts it, under load: no socket is on the way of an id.
+/// </summary>
+internal sealed class EmbeddedMemberWorkload : IBenchmarkWorkload, IAsyncDisposable
+{
+    private readonly IHost _host;
+    private readonly IOrdoClient _client;
+    private ISequence _sequence;
+    private int _runCount;
+
+    private EmbeddedMemberWorkload(IHost host)
+    {
+        _host = host;
+        _client = host.Services.GetRequiredService<IOrdoClient>();
+        _sequence = _client.GetSequence("bench");
+    }
+
+    /// <inheritdoc/>
+    public int MemberCount => 1;
+
+    /// <summary>Starts the member over a directory.</summary>
+    /// <exception cref="CommandException">It cannot start.</exception>
+    public static async Task<EmbeddedMemberWorkload> StartAsync(string directory, CancellationToken stop)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(
+            new HostApplicationBuilderSettings { ContentRootPath = directory }
+        );
+        builder.AddOrdoMember();
+        var host = builder.Build();
+        try
+        {
+            await host.StartAsync(stop);
+            return new EmbeddedMemberWorkload(host);
+        }
+        catch (Exception failure) when (failure is ServerStartException or MemberStoppedException)
+        {
+            host.Dispose();
+            throw new CommandException(failure.Message);
+        }
+    }
+
+    /// <inheritdoc/>
+    public Task<int> FindLeaderIndexAsync(CancellationToken stop) => Task.FromResult(0);
+
+    /// <inheritdoc/>
+    public void BeginRun() => _sequence = _client.GetSequence($"bench-{++_runCount}");
+
+    /// <inheritdoc/>
+    public ValueTask<long> RequestIdsAsync(int member) => _sequence.NextAsync();
+
+    /// <inheritdoc/>
+    public MemberResourceUsage GetResourceUsage() => default;
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        await _host.StopAsync();
+        _host.Dispose();
+    }
+}

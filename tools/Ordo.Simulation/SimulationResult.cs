@@ -1,0 +1,74 @@
+using Ordo.Primitives;
+
+namespace Ordo.Simulation;
+
+/// <summary>How the run of one seed ended, and what happened in it.</summary>
+internal sealed class SimulationResult
+{
+    private SimulationResult(SimulationWorld world, ulong seed, InvariantViolationException? violation)
+    {
+        Seed = seed;
+        Violation = violation;
+        Counters = world.Counters;
+        FaultCounts = world.FaultScheduler.CountsByKind;
+        SimulatedTime = world.EventQueue.Now - default(Instant);
+        EventCount = world.EventQueue.ExecutedCount;
+        ProfileSummary = $"{world.Profile.MemberCount} members, {world.Profile.FaultTheme.Name}";
+    }
+
+    public ulong Seed { get; }
+
+    /// <summary>The promise that was broken; null when all were kept.</summary>
+    public InvariantViolationException? Violation { get; }
+
+    public SimulationCounters Counters { get; }
+
+    public IReadOnlyDictionary<string, long> FaultCounts { get; }
+
+    /// <summary>How much time passed in the world.</summary>
+    public TimeSpan SimulatedTime { get; }
+
+    /// <summary>How many events ran: equal for equal runs.</summary>
+    public long EventCount { get; }
+
+    /// <summary>The character of the seed, in a few words.</summary>
+    public string ProfileSummary { get; }
+
+    /// <summary>Where and why it failed, in one line.</summary>
+    public string FailureMessage =>
+        $"seed {Seed} ({ProfileSummary}) at {SimulatedTime.TotalSeconds:F6} s, event {EventCount}: {Violation!.Message}";
+
+    /// <summary>
+    /// Runs a seed. The theme of its faults may be given; then seed and theme together say everything.
+    /// </summary>
+    public static SimulationResult RunSeed(ulong seed, string? theme = null, TextWriter? trace = null)
+    {
+        var world = new SimulationWorld(seed, theme, trace);
+        var violation = InvariantViolationException.RunAndCatch(world.Run) ?? CheckMinimumCoverage(world);
+        if (violation is not null)
+        {
+            trace?.WriteLine(violation);
+        }
+
+        return new SimulationResult(world, seed, violation);
+    }
+
+    /// <summary>What PROMISES ask of each seed; a run that does less shows nothing.</summary>
+    private static InvariantViolationException? CheckMinimumCoverage(SimulationWorld world)
+    {
+        var faults = world.FaultScheduler.CountsByKind;
+        var isSufficient =
+            world.EventQueue.Now >= new Instant(60_000_000)
+            && world.Counters.ClientOperations >= SimulationWorld.MinClientOperations
+            && faults.Values.Sum() >= 8
+            && faults.Count >= 4
+            && faults.Keys.Any(name => name is "leader killed" or "leader power loss" or "new leaders crash")
+            && world.Counters.ProcessStarts > world.MemberIds.Count;
+        return isSufficient
+            ? null
+            : new InvariantViolationException(
+                "MinimumCoverage",
+                $"{world.Counters.ClientOperations} operations, {faults.Values.Sum()} faults of {faults.Count} kinds"
+            );
+    }
+}
