@@ -1,5 +1,5 @@
 using System.Net;
-using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Core.StopAndWait;
 using Ordo.Transfer.Keys;
 using Ordo.Transfer.Receiving;
 using Ordo.Transfer.Receiving.Fast;

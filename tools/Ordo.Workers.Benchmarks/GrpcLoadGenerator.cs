@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Grpc.Core;
 using Ordo.Systems.Hosting;
-using Ordo.Workers.Grpc.Classic;
+using Ordo.Workers.Grpc.Legacy;
 
 namespace Ordo.Workers.Benchmarks;
 

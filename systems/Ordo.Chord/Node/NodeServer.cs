@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using Grpc.Core;
-using Ordo.Chord.Classic;
+using Ordo.Chord.Legacy;
 using Ordo.Chord.Client;
 using Ordo.Chord.Core;
 using Ordo.Chord.RegistryMode;

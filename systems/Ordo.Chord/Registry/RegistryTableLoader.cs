@@ -1,4 +1,4 @@
-using Ordo.Chord.Classic;
+using Ordo.Chord.Legacy;
 using Ordo.Chord.Core.Registry;
 using Ordo.CommandLine;
 

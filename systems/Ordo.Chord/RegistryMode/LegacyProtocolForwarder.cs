@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Grpc.Core;
-using Ordo.Chord.Classic;
+using Ordo.Chord.Legacy;
 using Ordo.Chord.Core;
 using Ordo.Chord.Core.Messages;
 using Ordo.Chord.Transport;

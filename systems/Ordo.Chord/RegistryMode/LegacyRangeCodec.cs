@@ -1,5 +1,5 @@
 using System.Globalization;
-using Ordo.Chord.Classic;
+using Ordo.Chord.Legacy;
 using Ordo.Chord.Core;
 using Ordo.Chord.Core.Keys;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Grpc.Core;
-using Ordo.Chord.Classic;
+using Ordo.Chord.Legacy;
 using Ordo.Chord.Core;
 using Ordo.Chord.Node;
 using Ordo.CommandLine;

@@ -1,5 +1,5 @@
 using Grpc.Core;
-using Ordo.Chord.Classic;
+using Ordo.Chord.Legacy;
 using Ordo.Chord.Core.Messages;
 using Ordo.Chord.Facade;
 using Ordo.Chord.Node;

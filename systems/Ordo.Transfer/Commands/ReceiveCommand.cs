@@ -3,7 +3,7 @@ using System.Net;
 using Ordo.CommandLine;
 using Ordo.Primitives;
 using Ordo.Systems;
-using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Core.StopAndWait;
 using Ordo.Transfer.Keys;
 using Ordo.Transfer.Receiving;
 using Ordo.Transfer.Receiving.Fast;

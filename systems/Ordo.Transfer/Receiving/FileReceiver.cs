@@ -1,5 +1,5 @@
 using Ordo.Primitives;
-using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Core.StopAndWait;
 using Ordo.Transfer.Core.Wire;
 using Ordo.Transfer.Receiving.Fast;
 using Ordo.Transfer.Storage;

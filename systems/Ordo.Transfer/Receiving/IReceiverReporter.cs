@@ -1,5 +1,5 @@
 using Ordo.Transfer.Core;
-using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Core.StopAndWait;
 
 namespace Ordo.Transfer.Receiving;
 

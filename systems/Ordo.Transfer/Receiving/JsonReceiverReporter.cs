@@ -1,6 +1,6 @@
 using Ordo.CommandLine;
 using Ordo.Transfer.Core;
-using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Core.StopAndWait;
 using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Receiving;

@@ -1,6 +1,6 @@
 using Ordo.Primitives;
 using Ordo.Transfer.Core;
-using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Core.StopAndWait;
 using Ordo.Transfer.Core.Names;
 using Ordo.Transfer.Storage;
 using Ordo.Transfer.Udp;

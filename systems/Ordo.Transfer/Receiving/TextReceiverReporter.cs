@@ -1,7 +1,7 @@
 using System.Globalization;
 using Ordo.Primitives;
 using Ordo.Transfer.Core;
-using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Core.StopAndWait;
 using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Receiving;

@@ -1,5 +1,5 @@
 using System.Text;
-using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Core.StopAndWait;
 using Ordo.Transfer.Core.Names;
 
 namespace Ordo.Transfer.Sending;

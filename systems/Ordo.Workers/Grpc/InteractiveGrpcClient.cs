@@ -4,7 +4,7 @@ using Ordo.CommandLine;
 using Ordo.Primitives;
 using Ordo.Systems.Hosting;
 using Ordo.Workers.Core.Lines;
-using Ordo.Workers.Grpc.Classic;
+using Ordo.Workers.Grpc.Legacy;
 
 namespace Ordo.Workers.Grpc;
 

@@ -1,6 +1,6 @@
 using Grpc.Core;
 using Ordo.Workers.Core.Texts;
-using Ordo.Workers.Grpc.Classic;
+using Ordo.Workers.Grpc.Legacy;
 
 namespace Ordo.Workers.Grpc;
 

@@ -1,5 +1,5 @@
 using Grpc.Core;
-using Ordo.Workers.Grpc.Classic;
+using Ordo.Workers.Grpc.Legacy;
 
 namespace Ordo.Workers.Grpc;
 

@@ -1,8 +1,8 @@
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
-using Ordo.Chord.Classic;
+using Ordo.Chord.Legacy;
 using Ordo.Chord.Client;
-using Ordo.Chord.Tests.Classic;
+using Ordo.Chord.Tests.Legacy;
 using Ordo.Chord.Tests.Hosting;
 using Ordo.Chord.Tests.Registry;
 

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Ordo.Chord.Classic;
+using Ordo.Chord.Legacy;
 using Ordo.Chord.Commands;
 using Ordo.Chord.Tests.Hosting;
 using Ordo.Chord.Tests.Node;

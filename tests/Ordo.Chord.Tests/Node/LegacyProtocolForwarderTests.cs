@@ -1,4 +1,4 @@
-using Ordo.Chord.Classic;
+using Ordo.Chord.Legacy;
 using Ordo.Chord.Core;
 using Ordo.Chord.Core.Messages;
 using Ordo.Chord.RegistryMode;

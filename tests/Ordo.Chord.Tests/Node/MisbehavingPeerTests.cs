@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Google.Protobuf;
 using Grpc.Core;
-using Ordo.Chord.Classic;
+using Ordo.Chord.Legacy;
 using Ordo.Chord.Core;
 using Ordo.Chord.Core.Messages;
 using Ordo.Chord.Services;

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Ordo.Chord.Classic;
+using Ordo.Chord.Legacy;
 using Ordo.Chord.Client;
 using Ordo.Chord.Core;
 using Ordo.Chord.Node;

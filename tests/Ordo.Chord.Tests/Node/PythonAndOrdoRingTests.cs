@@ -1,5 +1,5 @@
-using Ordo.Chord.Classic;
-using Ordo.Chord.Tests.Classic;
+using Ordo.Chord.Legacy;
+using Ordo.Chord.Tests.Legacy;
 using Ordo.Chord.Tests.Hosting;
 using Ordo.Chord.Tests.Registry;
 

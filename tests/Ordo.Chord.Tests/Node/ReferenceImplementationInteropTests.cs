@@ -1,7 +1,7 @@
 using System.Text.Json;
-using Ordo.Chord.Classic;
+using Ordo.Chord.Legacy;
 using Ordo.Chord.Core;
-using Ordo.Chord.Tests.Classic;
+using Ordo.Chord.Tests.Legacy;
 using Ordo.Chord.Tests.Hosting;
 using Ordo.Chord.Tests.Registry;
 using Ordo.CommandLine;

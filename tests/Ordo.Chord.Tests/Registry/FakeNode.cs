@@ -1,5 +1,5 @@
 using Grpc.Core;
-using Ordo.Chord.Classic;
+using Ordo.Chord.Legacy;
 using Ordo.Chord.Tests.Hosting;
 using Ordo.Chord.Transport;
 using Ordo.CommandLine;

@@ -2,7 +2,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text;
 using Ordo.Primitives;
-using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Core.StopAndWait;
 using Ordo.Transfer.Storage;
 
 namespace Ordo.Transfer.Tests.EndToEnd;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Ordo.Transfer.Core;
-using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Core.StopAndWait;
 using Ordo.Transfer.Receiving;
 using Ordo.Transfer.Sending;
 using Ordo.Transfer.Storage;

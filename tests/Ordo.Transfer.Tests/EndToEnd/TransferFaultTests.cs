@@ -31,7 +31,7 @@ public sealed class TransferFaultTests : IAsyncDisposable
     {
         File.WriteAllBytes(_sourceFolder[FileName], RandomNumberGenerator.GetBytes(4_000));
         await StartReceiverAsync(_receiverPort);
-        var proxy = TrackProcess(Python.StartScript("Classic/lossy_proxy.py", [], _relayPort, _receiverPort));
+        var proxy = TrackProcess(Python.StartScript("StopAndWait/lossy_proxy.py", [], _relayPort, _receiverPort));
         await proxy.WaitForOutputLineAsync(line => line == "ready");
 
         await AssertArrivesIntactAsync(StartSender(_relayPort, "--classic"));

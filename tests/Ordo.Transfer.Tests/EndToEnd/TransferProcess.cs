@@ -9,5 +9,5 @@ internal static class TransferProcess
 
     /// <summary>Starts the Python peer; skips the test where there is no Python.</summary>
     public static TestProcess StartPythonPeer(params IReadOnlyList<string> arguments) =>
-        Python.StartScript("Classic/peer.py", [], arguments);
+        Python.StartScript("StopAndWait/peer.py", [], arguments);
 }

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Ordo.Transfer.Core;
-using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Core.StopAndWait;
 using Ordo.Transfer.Core.Records;
 using Ordo.Transfer.Receiving;
 using Ordo.Transfer.Receiving.Fast;

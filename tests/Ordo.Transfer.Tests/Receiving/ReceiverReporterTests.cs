@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Ordo.Transfer.Core;
-using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Core.StopAndWait;
 using Ordo.Transfer.Receiving;
 using Ordo.Transfer.Udp;
 

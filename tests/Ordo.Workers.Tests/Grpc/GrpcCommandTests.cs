@@ -2,7 +2,7 @@ using System.Net.Sockets;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Ordo.CommandLine;
-using Ordo.Workers.Grpc.Classic;
+using Ordo.Workers.Grpc.Legacy;
 using Ordo.Workers.Tests.EndToEnd;
 
 namespace Ordo.Workers.Tests.Grpc;

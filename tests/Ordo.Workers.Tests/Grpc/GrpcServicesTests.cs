@@ -4,7 +4,7 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using Ordo.Workers.Core.Arithmetic;
 using Ordo.Workers.Grpc;
-using Ordo.Workers.Grpc.Classic;
+using Ordo.Workers.Grpc.Legacy;
 
 namespace Ordo.Workers.Tests.Grpc;
 

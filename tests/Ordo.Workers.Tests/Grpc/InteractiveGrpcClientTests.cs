@@ -3,7 +3,7 @@ using Grpc.Core;
 using Ordo.CommandLine;
 using Ordo.Systems.Hosting;
 using Ordo.Workers.Grpc;
-using Ordo.Workers.Grpc.Classic;
+using Ordo.Workers.Grpc.Legacy;
 using Ordo.Workers.Tests.EndToEnd;
 
 namespace Ordo.Workers.Tests.Grpc;

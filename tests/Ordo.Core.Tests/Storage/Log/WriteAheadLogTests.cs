@@ -136,7 +136,7 @@ public sealed class WriteAheadLogTests
                 (TestLog.SmallWalOptions with { SegmentBytes = 100 }, "SegmentBytes"),
                 (TestLog.SmallWalOptions with { SegmentBytes = 4097 }, "SegmentBytes"),
                 (TestLog.SmallWalOptions with { MaxPayloadBytes = 4096 }, "MaxPayloadBytes"),
-                (TestLog.SmallWalOptions with { DiskFullReserveBytes = 4000 }, "ReserveBytes"),
+                (TestLog.SmallWalOptions with { DiskFullReserveBytes = 4000 }, "DiskFullReserveBytes"),
             }
         )
         {

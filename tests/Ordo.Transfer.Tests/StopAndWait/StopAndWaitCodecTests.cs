@@ -1,8 +1,8 @@
 using System.Text;
 using Ordo.Primitives;
-using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Core.StopAndWait;
 
-namespace Ordo.Transfer.Tests.Classic;
+namespace Ordo.Transfer.Tests.StopAndWait;
 
 /// <summary>The datagrams of the classic protocol.</summary>
 public sealed class StopAndWaitCodecTests

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using Ordo.CommandLine;
 
-namespace Ordo.Chord.Classic;
+namespace Ordo.Chord.Legacy;
 
 /// <summary>A node in a table of the teaching ring, written <c>(24, 127.0.0.1:5001)</c>.</summary>
 internal sealed record LegacyNodeEntry(int Id, string Address)

@@ -3,7 +3,7 @@ using Ordo.Chord.Core.Registry;
 using Ordo.Chord.Tests.Hosting;
 using Ordo.Chord.Tests.Registry;
 
-namespace Ordo.Chord.Tests.Classic;
+namespace Ordo.Chord.Tests.Legacy;
 
 /// <summary>Our registry with programs that others wrote against the spec.</summary>
 [Tier(TestTier.Integration)]

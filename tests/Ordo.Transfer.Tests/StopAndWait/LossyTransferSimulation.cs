@@ -1,8 +1,8 @@
 using Ordo.Primitives;
 using Ordo.Transfer.Core;
-using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Core.StopAndWait;
 
-namespace Ordo.Transfer.Tests.Classic;
+namespace Ordo.Transfer.Tests.StopAndWait;
 
 /// <summary>
 /// A sender and a receiver in memory, with a link between them that loses, doubles and delays a fifth of the datagrams

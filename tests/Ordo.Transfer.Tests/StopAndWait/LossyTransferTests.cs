@@ -1,8 +1,8 @@
 using System.Text;
 using Ordo.Primitives;
-using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Core.StopAndWait;
 
-namespace Ordo.Transfer.Tests.Classic;
+namespace Ordo.Transfer.Tests.StopAndWait;
 
 /// <summary>
 /// Sender and receiver of the classic protocol over a link that loses, doubles, delays and reorders a fifth of the

@@ -1,4 +1,4 @@
-namespace Ordo.Transfer.Core.Classic;
+namespace Ordo.Transfer.Core.StopAndWait;
 
 /// <summary>What a <see cref="StopAndWaitReceiver"/> has done by its shell.</summary>
 /// <remarks>

@@ -1,7 +1,7 @@
 using Ordo.Transfer.Core;
-using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Core.StopAndWait;
 
-namespace Ordo.Transfer.Tests.Classic;
+namespace Ordo.Transfer.Tests.StopAndWait;
 
 /// <summary>The sessions of the receiving half.</summary>
 public sealed class StopAndWaitReceiverTests

@@ -1,8 +1,8 @@
 using Ordo.Primitives;
 using Ordo.Transfer.Core;
-using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Core.StopAndWait;
 
-namespace Ordo.Transfer.Tests.Classic;
+namespace Ordo.Transfer.Tests.StopAndWait;
 
 /// <summary>A start that is refused is told of once, however often its client repeats it.</summary>
 public sealed class RecentRejectionsTests

@@ -1,4 +1,4 @@
-namespace Ordo.Transfer.Core.Classic;
+namespace Ordo.Transfer.Core.StopAndWait;
 
 /// <summary>The first message of a file.</summary>
 /// <param name="SequenceNumber">Its number; the k-th data message has this number and k.</param>

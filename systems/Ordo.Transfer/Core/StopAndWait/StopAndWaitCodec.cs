@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Unicode;
 
-namespace Ordo.Transfer.Core.Classic;
+namespace Ordo.Transfer.Core.StopAndWait;
 
 /// <summary>
 /// Reads and writes the datagrams of the classic protocol: fields with <c> | </c> between.

@@ -1,6 +1,6 @@
 using Ordo.Primitives;
 
-namespace Ordo.Transfer.Core.Classic;
+namespace Ordo.Transfer.Core.StopAndWait;
 
 /// <summary>What the shell of a <see cref="StopAndWaitSender"/> does next.</summary>
 internal enum StopAndWaitSenderAction

@@ -1,6 +1,6 @@
 using Ordo.Primitives;
 
-namespace Ordo.Transfer.Core.Classic;
+namespace Ordo.Transfer.Core.StopAndWait;
 
 /// <summary>The receiving half of the classic protocol, for many clients at once.</summary>
 /// <remarks>

@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Ordo.Chord.Tests.Classic;
+namespace Ordo.Chord.Tests.Legacy;
 
 /// <summary>
 /// A process of python3-grpcio that plays a role of the teaching ring (peer.py) and writes JSON. The tests skip where

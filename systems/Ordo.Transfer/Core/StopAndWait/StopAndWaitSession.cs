@@ -1,6 +1,6 @@
 using Ordo.Primitives;
 
-namespace Ordo.Transfer.Core.Classic;
+namespace Ordo.Transfer.Core.StopAndWait;
 
 /// <summary>One client's file at the receiver.</summary>
 internal sealed class StopAndWaitSession(long id, Peer peer, StopAndWaitStartMessage start)

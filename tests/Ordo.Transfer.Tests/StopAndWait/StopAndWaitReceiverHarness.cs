@@ -1,9 +1,9 @@
 using System.Text;
 using Ordo.Primitives;
 using Ordo.Transfer.Core;
-using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Core.StopAndWait;
 
-namespace Ordo.Transfer.Tests.Classic;
+namespace Ordo.Transfer.Tests.StopAndWait;
 
 /// <summary>What a receiver of the classic protocol does, kept in memory, with a clock that the test moves.</summary>
 internal sealed class StopAndWaitReceiverHarness : IStopAndWaitReceiverEffects

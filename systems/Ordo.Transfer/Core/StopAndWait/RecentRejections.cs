@@ -1,6 +1,6 @@
 using Ordo.Primitives;
 
-namespace Ordo.Transfer.Core.Classic;
+namespace Ordo.Transfer.Core.StopAndWait;
 
 /// <summary>
 /// Which refusals were told just now: a client repeats a start that has no answer, and one word about it is enough.

@@ -1,4 +1,4 @@
-namespace Ordo.Transfer.Core.Classic;
+namespace Ordo.Transfer.Core.StopAndWait;
 
 /// <summary>What a <see cref="StopAndWaitReceiver"/> may be told otherwise.</summary>
 internal sealed record StopAndWaitReceiverOptions

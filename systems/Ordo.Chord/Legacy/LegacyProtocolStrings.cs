@@ -1,4 +1,4 @@
-namespace Ordo.Chord.Classic;
+namespace Ordo.Chord.Legacy;
 
 /// <summary>
 /// The words that travel in the teaching ring, to the letter: existing programs compare and print them.

@@ -1,7 +1,7 @@
-using Ordo.Chord.Classic;
+using Ordo.Chord.Legacy;
 using Ordo.CommandLine;
 
-namespace Ordo.Chord.Tests.Classic;
+namespace Ordo.Chord.Tests.Legacy;
 
 /// <summary>Entries of tables as they travel, and what others may send instead of them.</summary>
 public sealed class LegacyNodeEntryTests

@@ -2,7 +2,7 @@ using Grpc.Core;
 using Ordo.Chord.Transport;
 using Ordo.CommandLine;
 
-namespace Ordo.Chord.Classic;
+namespace Ordo.Chord.Legacy;
 
 /// <summary>A registry or a node of the teaching ring at some address, whoever wrote it.</summary>
 internal sealed class LegacyProtocolClient : IDisposable

@@ -1,9 +1,9 @@
 using System.Text;
 using Ordo.Primitives;
 using Ordo.Transfer.Core;
-using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Core.StopAndWait;
 
-namespace Ordo.Transfer.Tests.Classic;
+namespace Ordo.Transfer.Tests.StopAndWait;
 
 /// <summary>The sending half of the classic protocol.</summary>
 public sealed class StopAndWaitSenderTests
