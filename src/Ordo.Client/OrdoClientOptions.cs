@@ -14,7 +14,7 @@ public sealed class OrdoClientOptions
     /// <remarks>
     /// The client finds the others. None stands for those of <c>ordo up</c>: 127.0.0.1:7410, 7420 and 7430.
     /// </remarks>
-    public IList<string> Endpoints { get; init; } = [];
+    public IList<string> Endpoints { get; set; } = [];
 
     /// <summary>The id of the cluster that is meant; null for the first one found.</summary>
     /// <remarks>

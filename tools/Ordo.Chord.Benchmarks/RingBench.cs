@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
 using Grpc.Core;
-using Ordo.Chord.Legacy;
 using Ordo.Chord.Client;
+using Ordo.Chord.Legacy;
 using Ordo.CommandLine;
 
 namespace Ordo.Chord.Benchmarks;

@@ -38,8 +38,8 @@ internal sealed class TextClusterReporter(string dataDirectory) : IClusterReport
             late.Count == 0 ? "" : $" (without member {string.Join(", ", late.Select(member => member.Id))})";
         WriteLine($"ready{lateSuffix}: http://{first.Address}:{first.ApiPort}/");
         WriteLine("try next, in another terminal:");
-        WriteLine($"  {ProgramName.AsInvoked} next invoices --count 5{server}");
-        WriteLine($"  curl -d '' http://{first.Address}:{first.ApiPort}/v1/sequences/invoices/next");
+        WriteLine($"  {ProgramName.AsInvoked} next tickets --count 3{server}");
+        WriteLine($"  curl -d '' http://{first.Address}:{first.ApiPort}/v1/sequences/tickets/next");
         WriteLine($"  {ProgramName.AsInvoked} cluster status{server}");
     }
 

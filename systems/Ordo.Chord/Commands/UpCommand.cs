@@ -1,7 +1,7 @@
 using System.Globalization;
 using Grpc.Core;
-using Ordo.Chord.Legacy;
 using Ordo.Chord.Core;
+using Ordo.Chord.Legacy;
 using Ordo.CommandLine;
 
 namespace Ordo.Chord.Commands;

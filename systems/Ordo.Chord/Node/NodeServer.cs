@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using Grpc.Core;
-using Ordo.Chord.Legacy;
 using Ordo.Chord.Client;
 using Ordo.Chord.Core;
+using Ordo.Chord.Legacy;
 using Ordo.Chord.RegistryMode;
 using Ordo.Chord.Services;
 using Ordo.Chord.Transport;

@@ -1,6 +1,6 @@
 using Grpc.Core;
-using Ordo.Chord.Legacy;
 using Ordo.Chord.Core.Registry;
+using Ordo.Chord.Legacy;
 using Ordo.CommandLine;
 
 namespace Ordo.Chord.Registry;

@@ -1,6 +1,6 @@
 using Grpc.Core;
-using Ordo.Chord.Legacy;
 using Ordo.Chord.Facade;
+using Ordo.Chord.Legacy;
 
 namespace Ordo.Chord.Registry;
 

@@ -1,5 +1,5 @@
-using Ordo.Chord.Legacy;
 using Ordo.Chord.Core.Registry;
+using Ordo.Chord.Legacy;
 using Ordo.CommandLine;
 
 namespace Ordo.Chord.Registry;

@@ -1,7 +1,7 @@
 using Grpc.Core;
-using Ordo.Chord.Legacy;
 using Ordo.Chord.Core;
 using Ordo.Chord.Core.Keys;
+using Ordo.Chord.Legacy;
 using Ordo.Chord.Node;
 using Ordo.CommandLine;
 

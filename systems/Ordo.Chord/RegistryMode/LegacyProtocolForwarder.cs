@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Globalization;
 using Grpc.Core;
-using Ordo.Chord.Legacy;
 using Ordo.Chord.Core;
 using Ordo.Chord.Core.Messages;
+using Ordo.Chord.Legacy;
 using Ordo.Chord.Transport;
 using Ordo.CommandLine;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
-using Ordo.Chord.Legacy;
 using Ordo.Chord.Core;
 using Ordo.Chord.Core.Keys;
+using Ordo.Chord.Legacy;
 
 namespace Ordo.Chord.RegistryMode;
 

@@ -1,5 +1,5 @@
-using Ordo.Chord.Legacy;
 using Ordo.Chord.Core;
+using Ordo.Chord.Legacy;
 
 namespace Ordo.Chord.RegistryMode;
 

@@ -1,8 +1,8 @@
 using Grpc.Core;
-using Ordo.Chord.Legacy;
 using Ordo.Chord.Core;
 using Ordo.Chord.Core.Keys;
 using Ordo.Chord.Core.Messages;
+using Ordo.Chord.Legacy;
 using Ordo.Chord.Node;
 
 namespace Ordo.Chord.Services;

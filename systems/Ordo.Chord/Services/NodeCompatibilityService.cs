@@ -1,7 +1,7 @@
 using Grpc.Core;
-using Ordo.Chord.Legacy;
 using Ordo.Chord.Core.Messages;
 using Ordo.Chord.Facade;
+using Ordo.Chord.Legacy;
 using Ordo.Chord.Node;
 
 namespace Ordo.Chord.Services;

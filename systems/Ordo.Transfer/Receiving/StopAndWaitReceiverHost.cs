@@ -1,7 +1,7 @@
 using Ordo.Primitives;
 using Ordo.Transfer.Core;
-using Ordo.Transfer.Core.StopAndWait;
 using Ordo.Transfer.Core.Names;
+using Ordo.Transfer.Core.StopAndWait;
 using Ordo.Transfer.Storage;
 using Ordo.Transfer.Udp;
 

@@ -1,6 +1,6 @@
 using System.Text;
-using Ordo.Transfer.Core.StopAndWait;
 using Ordo.Transfer.Core.Names;
+using Ordo.Transfer.Core.StopAndWait;
 
 namespace Ordo.Transfer.Sending;
 

@@ -1,9 +1,9 @@
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
-using Ordo.Chord.Legacy;
 using Ordo.Chord.Client;
-using Ordo.Chord.Tests.Legacy;
+using Ordo.Chord.Legacy;
 using Ordo.Chord.Tests.Hosting;
+using Ordo.Chord.Tests.Legacy;
 using Ordo.Chord.Tests.Registry;
 
 namespace Ordo.Chord.Tests.Client;

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Ordo.Chord.Legacy;
 using Ordo.Chord.Commands;
+using Ordo.Chord.Legacy;
 using Ordo.Chord.Tests.Hosting;
 using Ordo.Chord.Tests.Node;
 using Ordo.Chord.Tests.Registry;

@@ -1,6 +1,6 @@
-using Ordo.Chord.Legacy;
 using Ordo.Chord.Core;
 using Ordo.Chord.Core.Messages;
+using Ordo.Chord.Legacy;
 using Ordo.Chord.RegistryMode;
 using Ordo.Chord.Tests.Client;
 

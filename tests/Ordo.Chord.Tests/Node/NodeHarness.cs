@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
-using Ordo.Chord.Legacy;
 using Ordo.Chord.Client;
 using Ordo.Chord.Core;
+using Ordo.Chord.Legacy;
 using Ordo.Chord.Node;
 using Ordo.Chord.Tests.Hosting;
 using Ordo.Chord.Tests.Registry;

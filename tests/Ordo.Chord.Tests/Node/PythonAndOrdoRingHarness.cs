@@ -1,7 +1,7 @@
 using Grpc.Core;
-using Ordo.Chord.Legacy;
 using Ordo.Chord.Core;
 using Ordo.Chord.Core.Registry;
+using Ordo.Chord.Legacy;
 using Ordo.Chord.Node;
 using Ordo.Chord.Tests.Hosting;
 using Ordo.CommandLine;

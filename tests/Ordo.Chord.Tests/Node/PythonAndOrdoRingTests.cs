@@ -1,6 +1,6 @@
 using Ordo.Chord.Legacy;
-using Ordo.Chord.Tests.Legacy;
 using Ordo.Chord.Tests.Hosting;
+using Ordo.Chord.Tests.Legacy;
 using Ordo.Chord.Tests.Registry;
 
 namespace Ordo.Chord.Tests.Node;

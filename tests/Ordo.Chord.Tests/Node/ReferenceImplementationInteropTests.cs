@@ -1,8 +1,8 @@
 using System.Text.Json;
-using Ordo.Chord.Legacy;
 using Ordo.Chord.Core;
-using Ordo.Chord.Tests.Legacy;
+using Ordo.Chord.Legacy;
 using Ordo.Chord.Tests.Hosting;
+using Ordo.Chord.Tests.Legacy;
 using Ordo.Chord.Tests.Registry;
 using Ordo.CommandLine;
 

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Ordo.Transfer.Core;
-using Ordo.Transfer.Core.StopAndWait;
 using Ordo.Transfer.Core.Records;
+using Ordo.Transfer.Core.StopAndWait;
 using Ordo.Transfer.Receiving;
 using Ordo.Transfer.Receiving.Fast;
 using Ordo.Transfer.Sending.Fast;

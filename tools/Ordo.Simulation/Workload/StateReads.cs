@@ -22,7 +22,9 @@ internal static class StateReads
         new("SequenceTable.List", (state, _) =>
             JoinWithCommas(state.Sequences.List(CommandGenerator.GeneratedNamePrefix, MaxListedNames))
         ),
-        new("SequenceTable.ListActiveRestoreFences", (state, _) => JoinWithCommas(state.Sequences.ListActiveRestoreFences())),
+        new("SequenceTable.ListActiveRestoreFences", (state, _) =>
+            JoinWithCommas(state.Sequences.ListActiveRestoreFences())
+        ),
         new("SequenceTable.TryGet", (state, random) =>
             $"{state.Sequences.TryGet(PickSequenceName(state, random), out var info)} {info}"
         ),
