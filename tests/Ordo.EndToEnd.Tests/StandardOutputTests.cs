@@ -76,7 +76,7 @@ public sealed class StandardOutputTests
             "/bin/sh",
             ["-c", $"exec ./mine up --members 1 --base-port {basePort}"]
         );
-        await up.WaitForOutputLineAsync(line => line.StartsWith("  ./mine next invoices", StringComparison.Ordinal));
+        await up.WaitForOutputLineAsync(line => line.StartsWith("  ./mine next tickets", StringComparison.Ordinal));
         Assert.Equal(0, await up.StopAsync());
     }
 

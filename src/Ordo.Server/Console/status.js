@@ -52,7 +52,7 @@ const renderSequences = ({ sequences }) => {
   byId('sequences').replaceChildren(...visibleSequences.map(sequence =>
     createRow(createCell(sequence.name), createCell(sequence.last, 'number'), createCell(sequence.step, 'number'))));
   byId('sequences-note').textContent = sequences.length > maxSequences ? `The first ${maxSequences}; /v1/sequences has them all.`
-    : sequences.length === 0 ? 'None yet. Try: ordo next invoices' : '';
+    : sequences.length === 0 ? 'None yet. Try: ordo next tickets' : '';
 };
 
 const refreshSequences = async () => {
