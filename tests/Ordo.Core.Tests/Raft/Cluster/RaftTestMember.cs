@@ -4,7 +4,7 @@ using Ordo.Primitives;
 namespace Ordo.Raft.Tests.Cluster;
 
 /// <summary>
-/// One member: a real <see cref="RaftMachine"/> with a model disk, a clock of its own and a state that is simply the
+/// One member: a real <see cref="Raft.RaftMachine"/> with a model disk, a clock of its own and a state that is simply the
 /// list of commands delivered.
 /// </summary>
 internal sealed class RaftTestMember(RaftOptions options)
